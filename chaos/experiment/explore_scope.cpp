@@ -80,6 +80,8 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   const ExploreTerms terms = system.workload->explore_terms(experiment);
   for (const PartPlan& part : system.parts) out.parts.push_back(part.name);
   if (auto defect = names_defect(object, "parts", out.parts)) return defect;
+  if (auto defect = names_defect(object, "untested_repairs", out.parts)) return defect;
+  read_key(object, "untested_repairs", out.untested_repairs);
   for (const PartPlan& part : system.parts) {
     if (terms.spares_witness && system.workload->is_witness(part)) std::erase(out.parts, part.name);
   }

@@ -29,8 +29,9 @@ struct ExploreScope {
   std::vector<std::string> spared_parts = {};    // that may not be hit
   std::vector<std::string> copied = {};    // folders, of which each copy of the system has its own
   std::vector<std::string> untapped = {};  // connections that need no tap: "worker:443"
-  std::vector<std::string> procedure_taps = {};  // whose servers no operation uses
-  std::vector<std::string> standby_taps = {};    // that operations use only after a failover
+  std::vector<std::string> procedure_taps = {};    // whose servers no operation uses
+  std::vector<std::string> standby_taps = {};      // that operations use only after a failover
+  std::vector<std::string> untested_repairs = {};  // parts whose starts may leave changes unmet
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;

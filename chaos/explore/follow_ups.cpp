@@ -27,6 +27,7 @@ using record::CellStatus;
 
 constexpr std::ptrdiff_t kMostProvokers = 4;  // that are tried for one call
 constexpr std::size_t kMostCellsOfRepair = 3;
+constexpr std::size_t kMostUnmetRepairs = 32;  // of one part, that the file could waive
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
 // it. Of a rolling restart, one stop is enough.
@@ -280,7 +281,7 @@ class FollowUps {
   // A repair may have been seen in any earlier run, before its call had a cell.
   Status add_repairs() {
     std::map<Repair, std::pair<Step, std::vector<Cell>>> seen;  // its call, and the provokers
-    std::set<Repair> hit;
+    std::set<Repair> hit, waivable;
     for (const RunEntry& run : exploration_.runs) {
       if (!has_binding_lessons(run)) continue;
       Result<RunRepairs> repairs =
@@ -290,17 +291,32 @@ class FollowUps {
       for (const auto& [repair, one] : repairs->seen) {
         // Each kill in a recovery leaves other temporary files for the next one to change. Cells
         // for all of those would more than double the plan of a program with an embedded database.
-        const std::ptrdiff_t most_faults = one.needs_kill() ? kMostProvokingFaults : 1;
+        const std::ptrdiff_t most_faults = one.needs_kill ? kMostProvokingFaults : 1;
+        if (one.needs_kill && !repair.change.is_newly_empty()) waivable.insert(repair);
         seen[repair].first = one.call.step;
         std::ranges::copy_if(
             provokers_of(one.call, run), std::back_inserter(seen[repair].second),
             [&](const Cell& first) { return faults_in_a_row(first) <= most_faults; });
       }
     }
+    std::map<std::string, std::size_t> unmet;  // by part
     for (auto& [repair, call] : seen) {
-      if (!hit.contains(repair)) add_repair(call.first, std::move(call.second));
+      if (hit.contains(repair)) continue;
+      if (waivable.contains(repair) && ++unmet[repair.part] == kMostUnmetRepairs + 1)
+        add_too_many_repairs(repair.part);
+      add_repair(call.first, std::move(call.second));
     }
     return {};
+  }
+
+  // The remedy starts a new exploration, so the user should not learn it at the end of this one.
+  void add_too_many_repairs(const std::string& part) {
+    if (count_planned(ends_at_recovery_call) == 0) return;  // the scope allows no such kill
+    out_.cells.push_back(gap_cell("kills after each change in the start of " + part,
+                                  "its starts change stored files in more ways than the plan can "
+                                  "test, as an embedded database does. To pass without those "
+                                  "kills, " +
+                                      repairs_waiver_remedy(part)));
   }
 
   // One cell at a time, and only once the call's own cell has held: that one may hit the repair

@@ -1,7 +1,10 @@
 // See repairs.h.
 #include "chaos/explore/repairs.h"
 
+#include <algorithm>
+
 #include "chaos/experiment/part_plan.h"
+#include "chaos/record/cell_result.h"
 
 namespace roulette::chaos::explore {
 
@@ -20,6 +23,16 @@ RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
       out.hit.insert({point->part, at.point, at.occurrence, change});
   }
   return out;
+}
+
+std::string repairs_waiver_remedy(const std::string& part) {
+  return "list " + part + " under `explore.untested_repairs`";
+}
+
+void waive_repairs(const experiment::ExploreScope& scope, std::vector<std::string>& waivers) {
+  if (scope.untested_repairs.empty()) return;
+  record::note_once(waivers, "all-repairs-tested");
+  std::ranges::sort(waivers);
 }
 
 }  // namespace roulette::chaos::explore

@@ -8,7 +8,9 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "chaos/experiment/explore_scope.h"
 #include "chaos/explore/observe/recovery_calls.h"
 #include "chaos/explore/record/cell_rule.h"
 
@@ -30,5 +32,10 @@ struct RunRepairs {
 
 // `rules` are the faults of the run.
 [[nodiscard]] RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules);
+
+// For the reason of a gap: how the file waives the repairs of this part.
+[[nodiscard]] std::string repairs_waiver_remedy(const std::string& part);
+// Adds `all-repairs-tested` to `waivers`, which stays sorted, if the scope waives any part's.
+void waive_repairs(const experiment::ExploreScope& scope, std::vector<std::string>& waivers);
 
 }  // namespace roulette::chaos::explore

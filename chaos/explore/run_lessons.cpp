@@ -53,6 +53,15 @@ std::vector<std::string> parts_with_recovery_cells(std::vector<std::string> part
   return parts;
 }
 
+Result<RecoveryCalls> recovery_calls_of(const experiment::ExploreScope& scope,
+                                        const WorkloadCells& workload,
+                                        const Exploration& exploration,
+                                        const std::string& run_dir) {
+  const Observation& seen = exploration.observation;
+  return read_recovery_calls(run_dir, seen, parts_with_recovery_cells(scope.parts, workload, seen),
+                             scope.untested_repairs, exploration.version);
+}
+
 // Why the run lacks the calls of some recoveries; empty if it has them.
 Result<std::string> why_not_intercepted(const experiment::ExploreScope& scope,
                                         const WorkloadCells& workload,
@@ -116,9 +125,7 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
       read_provoked(run_dir, *explored.system, exploration.observation, workload.operation, taps);
   if (!provoked) return provoked.error();
   RunLessons out{std::move(provoked).value()};
-  const auto parts = parts_with_recovery_cells(scope->parts, workload, exploration.observation);
-  const auto calls =
-      read_recovery_calls(run_dir, exploration.observation, parts, exploration.version);
+  const Result<RecoveryCalls> calls = recovery_calls_of(*scope, workload, exploration, run_dir);
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->steps.begin(), calls->steps.end());
   out.untried = calls->untried;
@@ -139,9 +146,7 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
 Result<RunRepairs> read_repairs(const experiment::ExploreScope& scope,
                                 const WorkloadCells& workload, const Exploration& exploration,
                                 const RunEntry& run, const std::string& run_dir) {
-  const Observation& seen = exploration.observation;
-  const Result<RecoveryCalls> calls = read_recovery_calls(
-      run_dir, seen, parts_with_recovery_cells(scope.parts, workload, seen), exploration.version);
+  const Result<RecoveryCalls> calls = recovery_calls_of(scope, workload, exploration, run_dir);
   if (!calls) return calls.error();
   return repairs_of(*calls, rules_of(exploration, cells_named(exploration, run.cells)));
 }

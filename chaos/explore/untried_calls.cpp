@@ -110,7 +110,7 @@ void UntriedCalls::add(const RunLessons& lessons) {
   early_hits_.insert(early_hits_.end(), lessons.early_hits.begin(), lessons.early_hits.end());
   for (const auto& [repair, call] : lessons.repairs.seen) {
     repairs_.insert(repair);
-    if (call.needs_kill()) needed_repairs_.insert(repair);
+    if (call.needs_kill) needed_repairs_.insert(repair);
   }
   hit_repairs_.insert(lessons.repairs.hit.begin(), lessons.repairs.hit.end());
 }
@@ -156,11 +156,12 @@ std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
   for (const Repair& repair : hit_repairs_) met.insert(without_numbers(repair));
   for (const Repair& repair : needed_repairs_) {
     const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
-    if (!met.contains(without_numbers(repair)) && has_cell(at, cells_))
-      out.push_back(gap_cell(kills_after(repair),
-                             std::string(kNeverKilled) +
-                                 ", so this exploration cannot pass. Test that state with a "
-                                 "`sequence` of your own"));
+    if (met.contains(without_numbers(repair)) || !has_cell(at, cells_)) continue;
+    std::string reason = std::string(kNeverKilled) +
+                         ", so this exploration cannot pass. Test that state with a `sequence` of "
+                         "your own";
+    if (!repair.change.is_newly_empty()) reason += ", and " + repairs_waiver_remedy(repair.part);
+    out.push_back(gap_cell(kills_after(repair), reason));
   }
   return out;
 }

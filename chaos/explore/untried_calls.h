@@ -30,7 +30,7 @@ class UntriedCalls {
   [[nodiscard]] std::vector<std::string> parts() const;
   // What untried_call_sentences() cannot know from one run.
   [[nodiscard]] std::vector<std::string> sentences() const;
-  // They prevent a pass: see CallAfterChange::needs_kill().
+  // They prevent a pass: see CallAfterChange::needs_kill.
   [[nodiscard]] std::vector<Cell> gaps(std::uint64_t version) const;
 
  private:

@@ -7,6 +7,8 @@ tool_test(NAME "explore finds a crash in a repair that makes the same calls as a
   TIMEOUT 250 COMMAND explore_recovery_test.py Recovery.test_flawed_repair)
 tool_test(NAME "explore finds a crash in a repair that renames an empty file over a stored one"
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_replacing_repair)
+tool_test(NAME "explore finds a crash in a rare repair of a file that is never synced" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_rare_repair)
 tool_test(NAME "explore passes a signer whose repair survives a crash" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound_repair)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250

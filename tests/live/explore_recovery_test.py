@@ -3,7 +3,8 @@
 The flawed signer moves the old file away first, so a second crash right then makes it repeat its
 nonces. The truncating one empties the file, which each operation syncs too, between two syncs.
 The repairing one makes the same sync at each start, but empties the file only after a torn record.
-It truncates the file for that, or it renames an empty one over it.
+It truncates the file for that, or it renames an empty one over it. The shortening one never syncs
+the file: it keeps the first record, and then syncs a file with a random name.
 """
 import json
 import sys
@@ -44,7 +45,7 @@ serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 
 REPAIRING_SIGNER = """
-import hashlib, os, sys, threading
+import hashlib, os, random, string, sys, threading
 sys.path.insert(0, sys.argv[1])
 from json_server import serve
 from toy_schemes import SCHEMES
@@ -56,6 +57,11 @@ if sys.argv[3] == "replacing":
     counter = os.open("new", os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_TRUNC)
     os.write(counter, b"" if is_torn else used)
     os.rename("new", "counter")
+elif sys.argv[3] == "shortening":
+    if is_torn:
+        os.ftruncate(counter, 2)
+        name = "".join(random.choices(string.ascii_lowercase, k=12))
+        os.fsync(os.open(name, os.O_WRONLY | os.O_CREAT))
 else:
     if is_torn:
         os.ftruncate(counter, 0 if sys.argv[3] == "emptying" else len(used))
@@ -74,7 +80,7 @@ KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
 
 
 class Recovery(unittest.TestCase):
-    def explore(self, flaw, exit_code, signer=SIGNER):
+    def explore(self, flaw, exit_code, signer=SIGNER, **scope):
         folder = self.folder = fresh_runs("explore-recovery-" + flaw)
         (folder / "signer.py").write_text(signer)
         port, = free_ports(1)
@@ -82,6 +88,7 @@ class Recovery(unittest.TestCase):
         file["extensions"][0]["system"]["parts"]["signer"]["command"] = [
             sys.executable, "-B", str(folder / "signer.py"),
             str(ROOT / "chaos/experiments/signing"), str(port), flaw]
+        file["extensions"][0]["explore"].update(scope)
         (folder / "e.yaml").write_text(json.dumps(file))
         done = roulette("explore", folder / "e.yaml", "--out", folder / "out", timeout=200)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
@@ -107,6 +114,11 @@ class Recovery(unittest.TestCase):
         cell, = finding["cells"]
         self.assertRegex(cell, r"signer\.fsync\(log\).* twice/.*\.rename\(counter\)\.after$")
 
+    def test_rare_repair(self):
+        finding, = self.explore("shortening", 1, REPAIRING_SIGNER)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
+
     def test_sound_repair(self):
         stated = self.explore("trimming", 0, REPAIRING_SIGNER)
         self.assertEqual([what for what in stated["not_planned"] if "(counter)" in what], [])
@@ -124,8 +136,8 @@ class Recovery(unittest.TestCase):
         self.assertEqual(stated["untried_recoveries"], [])
 
     def test_looping(self):
-        """Its ninth sync of the new file gets no kill, and a bundle cannot hide that."""
-        stated = self.explore("looping", 0)
+        """Its ninth sync of the new file gets no kill. A bundle shows that, and the waiver."""
+        stated = self.explore("looping", 0, untested_repairs=["signer"])
         self.assertEqual(stated["untried_recoveries"], ["signer"])
         write_forgers_key(self.folder)
         done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
@@ -134,6 +146,7 @@ class Recovery(unittest.TestCase):
         done = roulette("verify", bundle)
         for code, out in ((done.returncode, done.stdout), verified(bundle)):
             self.assertEqual((code, "in the recovery of signer not tested" in out), (0, True), out)
+            self.assertIn("all-repairs-tested", out)
         forger = ExplorationForger(bundle)
         forger.stated["untried_recoveries"] = []
         bundle.write_bytes(forger.signed("pass"))

@@ -285,6 +285,12 @@ Observation random_observation(std::uint64_t seed, const chaos::experiment::Syst
   return out;
 }
 
+// If `is_waived`, the file lists `api` under `explore.untested_repairs`.
+Service with_repairs(bool is_waived) {
+  const std::string waiver = is_waived ? "    explore: {untested_repairs: [api]}\n" : "";
+  return Service((kPayouts + waiver).c_str());
+}
+
 constexpr char kHoldCell[] = "(chain)/hold-blocks";
 
 // A run that passed. Its cells take turns of 100 s, and the faults of each take 1 s.
@@ -686,8 +692,8 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   CHECK(run.false_claims() == kNoSentences);
 }
 
-TEST_CASE("a sync gets a second kill once two recoveries have made it") {
-  Planned planned{Service()};
+TEST_CASE("a waived part's sync gets a second kill once two recoveries have made it") {
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   run.restart(0, "api", 101);
   run.restart(1, "api", 201);
@@ -789,7 +795,7 @@ TEST_CASE("an operation's sync does not stand for one that only some starts make
 }
 
 TEST_CASE("a kill in a recovery counts the repeated calls before its own") {
-  Planned planned{Service()};
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
   run.file_call(101, "api", "rename", "/data/old", "/data/state");
@@ -801,7 +807,7 @@ TEST_CASE("a kill in a recovery counts the repeated calls before its own") {
 }
 
 TEST_CASE("a recovery's later calls on one file get kills, once two recoveries have made them") {
-  Service service;
+  Service service = with_repairs(true);
   const bool is_usual = GENERATE(false, true);
   const std::int64_t after_s = GENERATE(0, 2);  // before the part is ready, or not
   CAPTURE(is_usual, after_s);
@@ -894,7 +900,8 @@ TEST_CASE("an earlier pass that was tried only after another second fault gets i
 }
 
 TEST_CASE("a call gets another kill after the fault whose recovery had changed a stored file") {
-  Planned planned{Service()};
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
   const auto recover = [&](std::int64_t rule, std::int64_t at_s, const Sentences& changed) {
@@ -914,7 +921,7 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   recover(1, 201, {"/a/log-17"});
   hold_next("node.pay.answer.before");
   const bool first_hits = GENERATE(false, true), second_hits = GENERATE(false, true);
-  CAPTURE(change, first_hits, second_hits);
+  CAPTURE(is_waived, change, first_hits, second_hits);
   recover(2, 301, {first_hits ? "/a/log-18" : "/a-copy/log-18"});
   recover(3, 303, {});
   if (!first_hits) {
@@ -924,14 +931,15 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   }
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
   const bool is_met = first_hits || second_hits;
-  if (is_met || change != "emptied")
+  if (is_met || (is_waived && change != "emptied"))
     CHECK(run.untried_recoveries() == (is_met ? kNoSentences : Sentences{"api"}));
   else
     CHECK(prevents_a_pass(run.finished().cells.back()));
 }
 
-TEST_CASE("a change is tried again at a further change, and an emptied file after two faults too") {
-  Planned planned{Service()};
+TEST_CASE("a change is tried again at a further change, and after two faults unless it is waived") {
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const std::string change = GENERATE("removed", "emptied");
   const auto recover = [&](std::int64_t rule, std::int64_t at_s, bool loses_backup) {
@@ -955,22 +963,25 @@ TEST_CASE("a change is tried again at a further change, and an emptied file afte
   const Sentences added = ids_in(run.follow_ups());
   if (!needs_two) {
     CHECK(lists(added, "db.claim.answer.before" + kill_at_db));
-  } else if (change == "emptied") {
-    CHECK(added ==
-          Sentences{"node.pay.answer.before/SIGKILL+SIGKILL+SIGKILL/api/api.fsync(index).before"});
+  } else if (change == "emptied" || !is_waived) {
+    const std::string third_kill = "node.pay.answer.before/SIGKILL+SIGKILL+SIGKILL/api/api.fsync";
+    Sentences expected{third_kill + "(index).before"};
+    if (!is_waived) expected.insert(expected.begin(), third_kill + "(db).before");
+    CHECK(added == expected);
   } else {
     CHECK(added == kNoSentences);
     CHECK(run.untried_recoveries() == Sentences{"api"});
   }
 }
 
-TEST_CASE("a sync that only one start made gets a kill if it finds a stored file empty") {
-  Planned planned{Service()};
+TEST_CASE("a sync that only one start made gets a kill if it finds a stored file changed") {
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
-  const std::string change = GENERATE("emptied", "shortened");
+  const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
   run.restart(0, "api", 101);
   run.call_after(101, "fsync", "/tmpqkzvxw", {{change, {"/log"}}});
-  if (change == "shortened") {
+  if (is_waived && change != "emptied") {
     CHECK(ids_in(run.follow_ups()) == kNoSentences);
     CHECK(run.untried_recoveries() == Sentences{"api"});
     return;
@@ -984,6 +995,29 @@ TEST_CASE("a sync that only one start made gets a kill if it finds a stored file
   const Exploration state = run.finished();
   REQUIRE(state.cells.size() == planned.state.cells.size() + 1);
   CHECK(prevents_a_pass(state.cells.back()));
+}
+
+TEST_CASE("a start's rare sync gets a kill without any change, unless the part is waived") {
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "fsync", "/tmpqkzvxw");
+  const Sentences one_kill{"node.pay.answer.before/SIGKILL twice/api/api.fsync.before"};
+  CHECK(ids_in(run.follow_ups()) == (is_waived ? kNoSentences : one_kill));
+  CHECK(run.false_claims().size() == (is_waived ? 0U : 1U));
+  planned.add(run.follow_ups());
+  CHECK(run.untried_recoveries() == Sentences{"api"});  // no kill has come before it was ready
+}
+
+TEST_CASE("a start's rare renames get kills that do not depend on the digits in their names") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  for (const char* path : {"/data/wal.1", "/data/wal.2"}) run.file_call(101, "api", "rename", path);
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(wal.*).";
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{id + "before", id + "after", id + "before #2", id + "after #2"});
 }
 
 TEST_CASE("a kill at a sync that is known by its number meets a change only during the start") {
@@ -1098,13 +1132,17 @@ TEST_CASE("a part with more files than a run compares is named") {
   CHECK(run.untried_recoveries() == (has_more ? Sentences{"api"} : kNoSentences));
 }
 
-TEST_CASE("verify refuses a pass whose start had emptied a file and was never killed then") {
-  Planned planned{Service()};
+TEST_CASE("verify refuses a pass whose start had changed a file and was never killed then") {
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
+  const std::string change = GENERATE("emptied", "removed");
+  planned.state.version = GENERATE(kLaterPassesVersion, kAllRepairsVersion);
+  if (is_waived) planned.state.waivers = {"all-repairs-tested"};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const bool is_early = GENERATE(false, true);
   run.restart(0, "api", 101);
   run.restart(1, "api", 201);
-  run.call_after(is_early ? 101 : 103, "fsync", "/db", {{"emptied", {"/log"}}});
+  run.call_after(is_early ? 101 : 103, "fsync", "/db", {{change, {"/log"}}});
   run.call_after(is_early ? 201 : 203, "fsync", "/db", json::object());
   planned.add(run.follow_ups());
   planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
@@ -1115,11 +1153,36 @@ TEST_CASE("verify refuses a pass whose start had emptied a file and was never ki
   REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
   auto claims = planned.claims(planned.state);
   CHECK(claims.check_lessons(followed, run.folder / "runs/2") == kNoSentences);
-  CHECK(claims.check_untested().size() == (is_early ? 1U : 0U));
+  const bool needs_all = !is_waived && planned.state.version == kAllRepairsVersion;
+  const std::size_t refusals = is_early && (needs_all || change == "emptied") ? 1 : 0;
+  CHECK(claims.check_untested().size() == refusals);
+  planned.state.waivers.clear();
+  CHECK(claims.check_untested().size() == refusals + (is_waived ? 1 : 0));
+}
+
+TEST_CASE("a start with too many changes prevents a pass at once, unless they are waived") {
+  const bool is_waived = GENERATE(false, true);
+  const std::size_t files = GENERATE(32U, 33U);
+  Planned planned{with_repairs(is_waived)};
+  const FollowedRun run(planned, {kKillAtPayment});
+  Sentences removed;
+  for (std::size_t i = 0; i < files; ++i)
+    removed.push_back({'/', static_cast<char>('g' + i / 10), static_cast<char>('g' + i % 10)});
+  run.restart(0, "api", 101);
+  run.call_after(101, "fsync", "/db", {{"removed", removed}});
+  CHECK(std::ranges::count_if(run.follow_ups().cells, prevents_a_pass) ==
+        (files == 33 && !is_waived ? 1 : 0));
+}
+
+TEST_CASE("only a part of the system can have its repairs waived") {
+  const std::string text = kPayouts + std::string("    explore: {untested_repairs: [apo]}\n");
+  const auto scope = chaos::experiment::explore_scope(Service(text.c_str()).file);
+  REQUIRE_FALSE(scope.ok());
+  CHECK(scope.error().message.find("explore/untested_repairs: 'apo'") != std::string::npos);
 }
 
 TEST_CASE("a change that no kill meets gets three cells on each side of a rename, and is named") {
-  Planned planned{Service()};
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned,
                         {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
                          "db.insert.answer.before/SIGKILL/sender", "(any time)/SIGKILL/api"});
@@ -1154,8 +1217,8 @@ TEST_CASE("an operation's sync does not stand for a repeat that only some starts
                   "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #2"});
 }
 
-TEST_CASE("a repeat that only half of the starts make is named, since a cell might not reach it") {
-  Planned planned{Service()};
+TEST_CASE("a waived part's repeat that only half of the starts make is named, and gets no cell") {
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned,
                         {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
                          "db.insert.answer.before/SIGKILL/sender", "(any time)/SIGKILL/api"});
@@ -1211,7 +1274,7 @@ TEST_CASE("a run that could not record a recovery's calls cannot hold a cell") {
 }
 
 TEST_CASE("files of the same name in two lasting folders are different points of a recovery") {
-  Planned planned{Service()};
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const bool is_random = GENERATE(false, true);
   for (const std::int64_t rule : {0, 1}) {
@@ -1231,7 +1294,7 @@ TEST_CASE("files of the same name in two lasting folders are different points of
 }
 
 TEST_CASE("a pass must name the parts whose recovery has untried system calls") {
-  Planned planned{Service()};
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
   const std::string call = GENERATE("seldom", "repeated", "repeated when ready", "repeated later");
@@ -1284,7 +1347,7 @@ TEST_CASE("a rename to a name that a recovery has just moved away is the second 
 }
 
 TEST_CASE("files whose names differ in a digit are different points, unless the digit advances") {
-  Planned planned{Service()};
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   run.restart(0, "api", 101);
   run.restart(1, "api", 201);

@@ -23,11 +23,13 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 7
+FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 8
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
 RESTART_WAIVER, TAP_WAIVER = "all-parts-restarted", "all-connections-tapped"
+REPAIR_WAIVER = "all-repairs-tested"
+SCOPE_WAIVERS = {RESTART_WAIVER, TAP_WAIVER, REPAIR_WAIVER}
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -173,7 +175,7 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 7")
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 8")
         if stated["version"] > NEWEST_EXPLORATION_VERSION:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
@@ -233,7 +235,7 @@ class Exploration:
 
     def check_waivers(self) -> None:
         if self.is_measured_pass() and self.stated["waivers"] != sorted(
-                self.waivers | ({RESTART_WAIVER, TAP_WAIVER} & set(self.stated["waivers"]))):
+                self.waivers | (SCOPE_WAIVERS & set(self.stated["waivers"]))):
             self.find("`waivers` are not those of its runs")
 
     def unobserved(self) -> str:
@@ -290,6 +292,7 @@ class Exploration:
             "that the closing run restarts each part that keeps running, and is long enough",
             "that `waivers` has %s if the scope allows no such restart" % RESTART_WAIVER,
             "that each connection of a container has a tap, or else the waiver " + TAP_WAIVER,
+            "that a kill met each change of a part's start, or else the waiver " + REPAIR_WAIVER,
             "that the unapproved kinds and the spared parts are the true ones",
             "that the skipped kinds are those of experiment.yaml, and what it calls untested",
             "that each cell's id, point, fault and target are those of its faults",

@@ -282,6 +282,7 @@ Sentences Claims::check_untested() {
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
   explore::waive_untapped(explored_, scope_, waivers);
+  explore::waive_repairs(scope_, waivers);
   if (exploration_.waivers != waivers) out.emplace_back("`waivers` are not those of its runs");
   return out;
 }

@@ -30,6 +30,8 @@ inline constexpr std::uint64_t kAllRecoveryCallsVersion = 6;
 // The first that also kills at a recovery's later calls on one file, and in which a run that could
 // not record them holds no cell.
 inline constexpr std::uint64_t kLaterPassesVersion = 7;
+// The first in which a rare call or any change of a start needs a kill or a waiver.
+inline constexpr std::uint64_t kAllRepairsVersion = 8;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 

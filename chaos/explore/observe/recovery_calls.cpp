@@ -59,7 +59,8 @@ struct Sightings {
   bool only_repeats = true;       // no recovery used a file for the first time at this pass
   bool is_of_operations = false;  // every operation passes this point, so any pass can be reached
   std::map<FileChange, std::set<std::size_t>> rules_by_change;  // among those of `provoked`
-  std::set<FileChange> early_changes;
+  std::set<FileChange> needed_changes;                          // see CallAfterChange::needs_kill
+  bool needs_kill = false;                                      // however rare it is
 };
 
 template <class Take>
@@ -299,8 +300,7 @@ bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::string& point = seen.provoked.step.point;
   const bool may_change = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
   if (seen.is_of_operations && recoveries > 0) return true;
-  // A crash here can lose all that the file had, so even a rare call must not allow a pass.
-  if (std::ranges::any_of(seen.early_changes, &FileChange::is_newly_empty)) return true;
+  if (seen.needs_kill) return true;
   if (seen.only_repeats && (recoveries < 2 || 2 * recoveries <= crashes)) return false;
   if (seen.before_ready >= (syncs || may_change ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
@@ -332,7 +332,7 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
     add_sides({step, rules}, sides);
     if (change.when == FileChange::When::ByCall) sides.erase(sides.begin());
     for (ProvokedStep& side : sides)
-      out.after_changes.push_back({std::move(side), change, seen.early_changes.contains(change)});
+      out.after_changes.push_back({std::move(side), change, seen.needed_changes.contains(change)});
   }
 }
 
@@ -340,10 +340,11 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
 class PartSightings {
  public:
   PartSightings(const std::string& part, const std::vector<ProcessCalls>& processes,
-                const Observation& observation, std::uint64_t version)
+                const Observation& observation, bool is_waived, std::uint64_t version)
       : part_(part),
         observation_(observation),
         version_(version),
+        tests_whole_start_(version >= kAllRepairsVersion && !is_waived),
         filters_(processes, version >= kAllRecoveryCallsVersion) {}
 
   void add(const ProcessCalls& process) {
@@ -368,7 +369,8 @@ class PartSightings {
       const bool is_listed = !is_limited || pass <= listed_passes();
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
-        seen.is_usual = seen.is_usual || usual;
+        // A sync that is known only by its number can be mistaken for an operation's too.
+        seen.is_usual = seen.is_usual || usual || (tests_whole_start_ && filter.empty());
         seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call, filter);
       }
       if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) &&
@@ -389,7 +391,7 @@ class PartSightings {
   }
 
   // A name that only one recovery has used may be random. A sync that needs a kill all the same is
-  // then found by its number among the syncs of all files.
+  // then found by its number among the syncs of all files, and a rename without its name's digits.
   [[nodiscard]] std::string filter_of(const RestartedCall& one,
                                       const std::optional<std::string>& usual,
                                       bool is_early) const {
@@ -398,7 +400,9 @@ class PartSightings {
     const bool finds_empty_file = std::ranges::any_of(one.changes, [](const FileChange& change) {
       return change.kind == FileChange::Kind::Emptied && change.when == FileChange::When::Just;
     });
-    return is_early && finds_empty_file && one.call.name == "fsync" ? "" : filters_.of(one.call);
+    if (!is_early) return filters_.of(one.call);
+    if (one.call.name == "fsync" && (tests_whole_start_ || finds_empty_file)) return "";
+    return tests_whole_start_ ? wide_filter(one.call) : filters_.of(one.call);
   }
 
   [[nodiscard]] bool is_of_operations(const power::NamedCall& call,
@@ -420,7 +424,10 @@ class PartSightings {
     }
     if (process.is_early(one.at_us)) {
       seen.early_rules.insert(process.restart.rule);
-      seen.early_changes.insert(one.changes.begin(), one.changes.end());
+      for (const FileChange& change : one.changes) {
+        if (tests_whole_start_ || change.is_newly_empty()) seen.needed_changes.insert(change);
+      }
+      seen.needs_kill = tests_whole_start_ || !seen.needed_changes.empty();
       ++seen.before_ready;
     }
     return seen;
@@ -434,14 +441,15 @@ class PartSightings {
   const std::string& part_;
   const Observation& observation_;
   const std::uint64_t version_;
+  const bool tests_whole_start_;  // a rare call may be a repair of a file that is not compared
   const Filters filters_;
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all_;
   std::map<std::string, Step> left_out_;  // by point: those with passes that are not in `all_`
 };
 
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& observation, std::uint64_t version,
-                    RecoveryCalls& out) {
+                    const RunFaults& faults, const Observation& observation, bool is_waived,
+                    std::uint64_t version, RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
   std::vector<ProcessCalls> processes;
   for (const record::FaultLine& restart : restarts) {
@@ -453,7 +461,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     if (next != nullptr)
       out.changes_at_faults[next->rule] = changes_met_by(*next, processes.back());
   }
-  PartSightings sightings(part, processes, observation, version);
+  PartSightings sightings(part, processes, observation, is_waived, version);
   for (const ProcessCalls& process : processes) {
     const auto is_cut_off = [&process](const RestartedCall& one) {
       return one.is_beyond_limit && process.recovers_at(one.at_us);
@@ -503,6 +511,7 @@ Result<std::vector<std::string>> read_not_intercepted(const std::string& run_dir
 Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                           const Observation& observation,
                                           const std::vector<std::string>& parts,
+                                          const std::vector<std::string>& waived,
                                           std::uint64_t version) {
   RecoveryCalls out;
   if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return out;
@@ -513,9 +522,10 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
   for (const std::string& part : parts) {
     const Result<std::vector<RestartedCall>> recorded = read_restarted_calls(run_dir, part);
     if (!recorded) return recorded.error();
-    if (const Status added = add_calls_of(part, *recorded, *faults, observation, version, out);
-        !added)
-      return added.error();
+    const bool is_waived = std::ranges::count(waived, part) > 0;
+    const Status added =
+        add_calls_of(part, *recorded, *faults, observation, is_waived, version, out);
+    if (!added) return added.error();
     const auto name_part = [&](UntriedCall::Reason reason) {
       out.untried.emplace_back().reason = reason;
       out.untried.back().step.via = part;

@@ -55,10 +55,9 @@ struct FileChange {
 struct CallAfterChange {
   ProvokedStep call;
   FileChange change;
-  bool is_early = false;  // in some recovery, the part was not ready yet
-
-  // A start leaves a stored file empty at this call, so a pass needs a kill that meets that.
-  [[nodiscard]] bool needs_kill() const { return is_early && change.is_newly_empty(); }
+  // A pass needs a kill that meets it, because a start has made it. Once the part is ready, an
+  // operation or a timer may have made it instead.
+  bool needs_kill = false;
 };
 
 struct RecoveryCalls {
@@ -76,10 +75,12 @@ struct RecoveryCalls {
     const std::vector<std::string>& parts);
 
 // Of these parts, as this version of explore.json reads them. An error if a recovery made more
-// calls than the run has recorded.
+// calls than the run has recorded. Each call and change of a start needs a kill, but of the
+// `waived` parts only a call that recurs and a file that is newly empty.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                                         const Observation& observation,
                                                         const std::vector<std::string>& parts,
+                                                        const std::vector<std::string>& waived,
                                                         std::uint64_t version);
 
 }  // namespace roulette::chaos::explore

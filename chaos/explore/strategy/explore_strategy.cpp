@@ -7,6 +7,7 @@
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,7 @@
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/stored_strength.h"
+#include "chaos/explore/repairs.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
@@ -91,7 +93,7 @@ class ExploreStrategy final : public engine::Strategy {
   void take_error(const engine::RunResult& run, const Error& error);
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
-  void add_untapped_gaps(const std::string& run_dir);
+  void add_and_warn(const CellPlan& plan);
   void add_strength(const judge::Verdict& verdict);
   void add_earlier_strengths();
   [[nodiscard]] Status save_strength() const;
@@ -396,20 +398,21 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (trial_.purpose == Purpose::Observe)
     return outcome->interrupted ? Status{} : plan(end.run_dir);
   if (!trial_.cells.empty() && trial_.purpose != Purpose::Survey)
-    search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
-  add_untapped_gaps(end.run_dir);
+    add_and_warn(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
+  add_and_warn({untapped_gaps(explored_, scope_, end.run_dir), {}});
   if (verdict_of(state_) != judge::VerdictKind::Pass) return {};
   search_.add({name_untried_calls(explored_, workload_, folder_.path, state_), {}});
   return {};
 }
 
-// They are printed at once, because the remedy changes the file, which starts a new exploration.
-void ExploreStrategy::add_untapped_gaps(const std::string& run_dir) {
+// Gaps are printed at once, because most remedies change the file, which starts a new exploration.
+void ExploreStrategy::add_and_warn(const CellPlan& plan) {
   const std::size_t known = state_.cells.size();
-  search_.add({untapped_gaps(explored_, scope_, run_dir), {}});
-  for (std::size_t i = known; i < state_.cells.size(); ++i)
-    std::cerr << "warning: " << state_.cells[i].sentence << ": " << state_.cells[i].result.reason
-              << std::endl;
+  search_.add(plan);
+  for (const Cell& cell : std::span(state_.cells).subspan(known)) {
+    if (cell.rules.empty())
+      std::cerr << "warning: " << cell.sentence << ": " << cell.result.reason << std::endl;
+  }
 }
 
 Status ExploreStrategy::plan(const std::string& run_dir) {
@@ -432,13 +435,14 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   for (const std::string& sentence : unwatched_servers(explored_))
     state_.not_planned.push_back(sentence);
   waive_untapped(explored_, scope_, state_.waivers);
+  waive_repairs(scope_, state_.waivers);
   state_.untested = first_untested(workload_, scope_, state_.version);
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")
             << formatted(" planned so far; they take roughly %.0f minutes\n",
                          time_left_s() / 60 + 1);
-  add_untapped_gaps(run_dir);
+  add_and_warn({untapped_gaps(explored_, scope_, run_dir), {}});
   return {};
 }
 
