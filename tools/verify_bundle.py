@@ -9216,7 +9216,7 @@ FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5,
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
 RESTART_WAIVER, TAP_WAIVER = "all-parts-restarted", "all-connections-tapped"
-REPAIR_WAIVER = "all-repairs-tested"
+ALL_REPAIRS_VERSION, REPAIR_WAIVER = 8, "all-repairs-tested"
 SCOPE_WAIVERS = {RESTART_WAIVER, TAP_WAIVER, REPAIR_WAIVER}
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
@@ -9468,6 +9468,9 @@ class Exploration:
                 report.find(name + " does not belong in this bundle")
         for name in sorted((set(self.bundles) | (set() if later else views)) - set(archive.files)):
             report.find(name + " is missing")
+        if self.stated["version"] >= ALL_REPAIRS_VERSION:
+            report.unchecked.append(
+                "that a kill met each change of a start, or else the waiver " + REPAIR_WAIVER)
         report.unchecked += [
             "that the runs are of experiment.yaml (they are compared with each other)",
             "that the runs have the workload of experiment.yaml, and no floors of their own",
@@ -9480,7 +9483,6 @@ class Exploration:
             "that the closing run restarts each part that keeps running, and is long enough",
             "that `waivers` has %s if the scope allows no such restart" % RESTART_WAIVER,
             "that each connection of a container has a tap, or else the waiver " + TAP_WAIVER,
-            "that a kill met each change of a part's start, or else the waiver " + REPAIR_WAIVER,
             "that the unapproved kinds and the spared parts are the true ones",
             "that the skipped kinds are those of experiment.yaml, and what it calls untested",
             "that each cell's id, point, fault and target are those of its faults",

@@ -27,7 +27,7 @@ using record::CellStatus;
 
 constexpr std::ptrdiff_t kMostProvokers = 4;  // that are tried for one call
 constexpr std::size_t kMostCellsOfRepair = 3;
-constexpr std::size_t kMostUnmetRepairs = 32;  // of one part, that the file could waive
+constexpr std::size_t kMostMissedRepairs = 32;  // of one part
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
 // it. Of a rolling restart, one stop is enough.
@@ -281,42 +281,53 @@ class FollowUps {
   // A repair may have been seen in any earlier run, before its call had a cell.
   Status add_repairs() {
     std::map<Repair, std::pair<Step, std::vector<Cell>>> seen;  // its call, and the provokers
-    std::set<Repair> hit, waivable;
+    AllRepairs all;
     for (const RunEntry& run : exploration_.runs) {
       if (!has_binding_lessons(run)) continue;
-      Result<RunRepairs> repairs =
+      const Result<RunRepairs> repairs =
           read_repairs(scope_, workload_, exploration_, run, folder_ / run.folder);
       if (!repairs) return repairs.error().with_context(run.folder);
-      hit.merge(repairs->hit);
+      all.add(*repairs);
       for (const auto& [repair, one] : repairs->seen) {
-        // Each kill in a recovery leaves other temporary files for the next one to change. Cells
-        // for all of those would more than double the plan of a program with an embedded database.
-        const std::ptrdiff_t most_faults = one.needs_kill ? kMostProvokingFaults : 1;
-        if (one.needs_kill && !repair.change.is_newly_empty()) waivable.insert(repair);
         seen[repair].first = one.call.step;
-        std::ranges::copy_if(
-            provokers_of(one.call, run), std::back_inserter(seen[repair].second),
-            [&](const Cell& first) { return faults_in_a_row(first) <= most_faults; });
+        std::ranges::move(provokers_of(one.call, run), std::back_inserter(seen[repair].second));
       }
     }
-    std::map<std::string, std::size_t> unmet;  // by part
+    std::map<std::string, std::size_t> missed;  // by part
     for (auto& [repair, call] : seen) {
-      if (hit.contains(repair)) continue;
-      if (waivable.contains(repair) && ++unmet[repair.part] == kMostUnmetRepairs + 1)
+      const bool lacks_kill = all.lacks_kill(repair);
+      if (all.is_hit(repair) || (!lacks_kill && repair.change.when == FileChange::When::Synced))
+        continue;
+      if (lacks_kill && counts_as_missed(repair) && ++missed[repair.part] == kMostMissedRepairs + 1)
         add_too_many_repairs(repair.part);
+      // Each kill in a recovery leaves other temporary files for the next one to change. Cells
+      // for all of those would more than double the plan of a program with an embedded database.
+      const std::ptrdiff_t most_faults = lacks_kill ? kMostProvokingFaults : 1;
+      std::erase_if(call.second,
+                    [&](const Cell& first) { return faults_in_a_row(first) > most_faults; });
       add_repair(call.first, std::move(call.second));
     }
     return {};
   }
 
+  // The file could waive it, and a kill at its call has not met it. Each change counts once.
+  [[nodiscard]] bool counts_as_missed(const Repair& repair) const {
+    if (repair.change.is_newly_empty() || repair.change.when == FileChange::When::Earlier)
+      return false;
+    const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
+    return count_planned([&at](const Cell& cell) {
+             return cell.result.status == CellStatus::Exercised && ends_at_recovery_call(cell) &&
+                    cell.rules.back().trigger == at;
+           }) > 0;
+  }
+
   // The remedy starts a new exploration, so the user should not learn it at the end of this one.
   void add_too_many_repairs(const std::string& part) {
-    if (count_planned(ends_at_recovery_call) == 0) return;  // the scope allows no such kill
+    const std::string reason =
+        "its starts differ in more ways than the plan can test, as those of an embedded database "
+        "do. To pass without those kills, ";
     out_.cells.push_back(gap_cell("kills after each change in the start of " + part,
-                                  "its starts change stored files in more ways than the plan can "
-                                  "test, as an embedded database does. To pass without those "
-                                  "kills, " +
-                                      repairs_waiver_remedy(part)));
+                                  reason + repairs_waiver_remedy(part)));
   }
 
   // One cell at a time, and only once the call's own cell has held: that one may hit the repair

@@ -105,6 +105,8 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
        ": listed under `explore.procedure_taps`");
   note("pauses, delays and outages at the taps ", context.scope.standby_taps,
        ": listed under `explore.standby_taps`");
+  note("kills at the rare calls and changes of the start of ", context.scope.untested_repairs,
+       ": listed under `explore.untested_repairs`");
   note("kills at the system calls of the recovery of ",
        parts_without_own_work(context.topology, context.workload, observation),
        ": no work of their own was observed");

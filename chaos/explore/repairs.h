@@ -33,6 +33,26 @@ struct RunRepairs {
 // `rules` are the faults of the run.
 [[nodiscard]] RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules);
 
+// Those of all runs.
+class AllRepairs {
+ public:
+  struct Sightings {
+    std::size_t recoveries = 0;
+    bool needs_kill = false;  // see CallAfterChange
+  };
+
+  void add(const RunRepairs& run);
+  [[nodiscard]] const std::map<Repair, Sightings>& seen() const { return seen_; }
+  [[nodiscard]] bool is_hit(const Repair& repair) const { return hit_.contains(repair); }
+  // It needs a kill, and none has hit it or the same change to a file with another number or
+  // random name. That prevents a pass.
+  [[nodiscard]] bool lacks_kill(const Repair& repair) const;
+
+ private:
+  std::map<Repair, Sightings> seen_;
+  std::set<Repair> hit_;
+};
+
 // For the reason of a gap: how the file waives the repairs of this part.
 [[nodiscard]] std::string repairs_waiver_remedy(const std::string& part);
 // Adds `all-repairs-tested` to `waivers`, which stays sorted, if the scope waives any part's.

@@ -19,7 +19,8 @@ constexpr std::size_t kMostPlannedCells = kMostCells - 500;  // the rest is room
 
 constexpr char kNoVerdictReason[] =
     "this run has no verdict, so it may have failed: explore again with --fresh";
-constexpr char kRareCallRemedy[] = "; `explore.untested_repairs` waives the rare calls of a start";
+constexpr char kRareCallRemedy[] =
+    "; if only a few starts make this call, `explore.untested_repairs` can waive it";
 
 CellPlan doubt_of(const RunOutcome& outcome) {
   return {{gap_cell(outcome.folder,
@@ -160,7 +161,8 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
     } else if (const bool was_tried = seen.injection != InjectionStatus::NotTried;
                was_tried || i == 0) {
       // Another cell can excuse only one that has waited for its point.
-      const bool may_be_rare = was_tried && ends_at_recovery_call(cell);
+      const bool may_be_rare =
+          was_tried && ends_at_recovery_call(cell) && exploration_.version >= kAllRepairsVersion;
       decide(trial.cells[i], was_tried ? CellStatus::Unreachable : CellStatus::Unproven,
              seen.reason + (may_be_rare ? kRareCallRemedy : ""), outcome, seen);
       ++cell.attempts;

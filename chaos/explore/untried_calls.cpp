@@ -2,10 +2,8 @@
 #include "chaos/explore/untried_calls.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
-#include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/plan.h"
 
 namespace roulette::chaos::explore {
@@ -47,11 +45,13 @@ std::string untried_sentence(const UntriedCall& call) {
 
 std::string kills_after(const Repair& repair) {
   const FileChange& change = repair.change;
+  const std::string kills = kills_at({.point = repair.point, .occurrence = repair.occurrence});
+  if (change.when == FileChange::When::Synced)
+    return kills + " where that call syncs " + change.file;
   const char* when = change.when == FileChange::When::Earlier  ? " that had earlier "
                      : change.when == FileChange::When::ByCall ? " where that call has "
                                                                : " that has ";
-  return kills_at({.point = repair.point, .occurrence = repair.occurrence}) + when +
-         std::string(loss_name(change.kind)) + " " + change.file;
+  return kills + when + std::string(loss_name(change.kind)) + " " + change.file;
 }
 
 std::vector<std::string> first_few(std::vector<std::string> sentences) {
@@ -66,13 +66,6 @@ bool has_cell(const CellTrigger& at, const std::vector<Cell>& cells) {
   return std::ranges::any_of(cells, [&at](const Cell& cell) {
     return !cell.rules.empty() && cell.rules.back().trigger == at && ends_at_recovery_call(cell);
   });
-}
-
-// A name such as wal.3 may count the starts, so a kill cannot meet each number.
-Repair without_numbers(Repair repair) {
-  std::filesystem::path file = repair.change.file;
-  repair.change.file = file.replace_filename(file_pattern(repair.change.file)).string();
-  return repair;
 }
 
 // Those that one run and the plan show.
@@ -108,16 +101,14 @@ void UntriedCalls::add(const RunLessons& lessons) {
       like_operations_.push_back(call.step);
   }
   early_hits_.insert(early_hits_.end(), lessons.early_hits.begin(), lessons.early_hits.end());
-  for (const auto& [repair, call] : lessons.repairs.seen) {
-    repairs_.insert(repair);
-    if (call.needs_kill) needed_repairs_.insert(repair);
-  }
-  hit_repairs_.insert(lessons.repairs.hit.begin(), lessons.repairs.hit.end());
+  repairs_.add(lessons.repairs);
 }
 
 std::vector<Repair> UntriedCalls::missed_repairs() const {
   std::vector<Repair> out;
-  std::ranges::set_difference(repairs_, hit_repairs_, std::back_inserter(out));
+  for (const auto& [repair, sightings] : repairs_.seen()) {
+    if (!repairs_.is_hit(repair)) out.push_back(repair);
+  }
   return out;
 }
 
@@ -152,11 +143,9 @@ std::vector<std::string> UntriedCalls::sentences() const {
 std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
   std::vector<Cell> out;
   if (version < kLaterPassesVersion) return out;
-  std::set<Repair> met;
-  for (const Repair& repair : hit_repairs_) met.insert(without_numbers(repair));
-  for (const Repair& repair : needed_repairs_) {
+  for (const auto& [repair, sightings] : repairs_.seen()) {
     const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
-    if (met.contains(without_numbers(repair)) || !has_cell(at, cells_)) continue;
+    if (!repairs_.lacks_kill(repair) || !has_cell(at, cells_)) continue;
     std::string reason = std::string(kNeverKilled) +
                          ", so this exploration cannot pass. Test that state with a `sequence` of "
                          "your own";

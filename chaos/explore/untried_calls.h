@@ -30,7 +30,7 @@ class UntriedCalls {
   [[nodiscard]] std::vector<std::string> parts() const;
   // What untried_call_sentences() cannot know from one run.
   [[nodiscard]] std::vector<std::string> sentences() const;
-  // They prevent a pass: see CallAfterChange::needs_kill.
+  // They prevent a pass: see AllRepairs::lacks_kill().
   [[nodiscard]] std::vector<Cell> gaps(std::uint64_t version) const;
 
  private:
@@ -41,7 +41,7 @@ class UntriedCalls {
   std::set<std::string> parts_;
   std::vector<Step> like_operations_;
   std::vector<CellTrigger> early_hits_;
-  std::set<Repair> repairs_, needed_repairs_, hit_repairs_;
+  AllRepairs repairs_;
 };
 
 // For an exploration in this folder, whose last run has just made it a pass. Until then, a later

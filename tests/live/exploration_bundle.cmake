@@ -9,6 +9,8 @@ tool_test(NAME "explore finds a crash in a repair that renames an empty file ove
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_replacing_repair)
 tool_test(NAME "explore finds a crash in a rare repair of a file that is never synced" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_rare_repair)
+tool_test(NAME "explore passes a signer whose start uses temporary files" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_tidy_repair)
 tool_test(NAME "explore passes a signer whose repair survives a crash" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound_repair)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250

@@ -4,7 +4,8 @@ The flawed signer moves the old file away first, so a second crash right then ma
 nonces. The truncating one empties the file, which each operation syncs too, between two syncs.
 The repairing one makes the same sync at each start, but empties the file only after a torn record.
 It truncates the file for that, or it renames an empty one over it. The shortening one never syncs
-the file: it keeps the first record, and then syncs a file with a random name.
+the file: it keeps the first record, and then syncs a file with a random name. The tidy one
+removes old temporary files, and replaces the file by a new one that it has synced.
 """
 import json
 import sys
@@ -45,7 +46,7 @@ serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 
 REPAIRING_SIGNER = """
-import hashlib, os, random, string, sys, threading
+import glob, hashlib, os, random, string, sys, tempfile, threading
 sys.path.insert(0, sys.argv[1])
 from json_server import serve
 from toy_schemes import SCHEMES
@@ -57,6 +58,13 @@ if sys.argv[3] == "replacing":
     counter = os.open("new", os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_TRUNC)
     os.write(counter, b"" if is_torn else used)
     os.rename("new", "counter")
+elif sys.argv[3] == "tidy":
+    for name in glob.glob("tmp*"):
+        os.remove(name)
+    counter, name = tempfile.mkstemp(dir=".")
+    os.write(counter, used)
+    os.fsync(counter)
+    os.rename(name, "counter")
 elif sys.argv[3] == "shortening":
     if is_torn:
         os.ftruncate(counter, 2)
@@ -80,7 +88,7 @@ KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
 
 
 class Recovery(unittest.TestCase):
-    def explore(self, flaw, exit_code, signer=SIGNER, **scope):
+    def explore(self, flaw, exit_code, signer=SIGNER):
         folder = self.folder = fresh_runs("explore-recovery-" + flaw)
         (folder / "signer.py").write_text(signer)
         port, = free_ports(1)
@@ -88,7 +96,6 @@ class Recovery(unittest.TestCase):
         file["extensions"][0]["system"]["parts"]["signer"]["command"] = [
             sys.executable, "-B", str(folder / "signer.py"),
             str(ROOT / "chaos/experiments/signing"), str(port), flaw]
-        file["extensions"][0]["explore"].update(scope)
         (folder / "e.yaml").write_text(json.dumps(file))
         done = roulette("explore", folder / "e.yaml", "--out", folder / "out", timeout=200)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
@@ -127,6 +134,11 @@ class Recovery(unittest.TestCase):
         held = [cell["id"] for cell in stated["cells"] if cell["status"] == "held"]
         self.assertRegex("\n".join(held), KILL_IN_REPAIR)
 
+    def test_tidy_repair(self):
+        self.explore("tidy", 0, REPAIRING_SIGNER)
+        records = "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
+        self.assertIn('"removed"', records)
+
     def test_sound(self):
         stated = self.explore("sound", 0)
         last_points = {cell["id"].split("/")[-1] for cell in stated["cells"]}
@@ -136,8 +148,8 @@ class Recovery(unittest.TestCase):
         self.assertEqual(stated["untried_recoveries"], [])
 
     def test_looping(self):
-        """Its ninth sync of the new file gets no kill. A bundle shows that, and the waiver."""
-        stated = self.explore("looping", 0, untested_repairs=["signer"])
+        """Its ninth sync of the new file gets no kill, and a bundle cannot hide that."""
+        stated = self.explore("looping", 0)
         self.assertEqual(stated["untried_recoveries"], ["signer"])
         write_forgers_key(self.folder)
         done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
@@ -146,7 +158,6 @@ class Recovery(unittest.TestCase):
         done = roulette("verify", bundle)
         for code, out in ((done.returncode, done.stdout), verified(bundle)):
             self.assertEqual((code, "in the recovery of signer not tested" in out), (0, True), out)
-            self.assertIn("all-repairs-tested", out)
         forger = ExplorationForger(bundle)
         forger.stated["untried_recoveries"] = []
         bundle.write_bytes(forger.signed("pass"))

@@ -992,8 +992,8 @@ TEST_CASE("a sync that only one start made gets a kill if it finds a stored file
   run.call_after(201, "fsync", "/tmpwxhrtb", {{change, {"/log"}}});
   CHECK(ids_in(run.follow_ups()) == one_kill);
   planned.add(run.follow_ups());
-  const Exploration state = run.finished();
-  REQUIRE(state.cells.size() == planned.state.cells.size() + 1);
+  const Exploration state = run.finished();  // by default, the two syncs are gaps too
+  REQUIRE(state.cells.size() == planned.state.cells.size() + (is_waived ? 1 : 3));
   CHECK(prevents_a_pass(state.cells.back()));
 }
 
@@ -1007,7 +1007,45 @@ TEST_CASE("a start's rare sync gets a kill without any change, unless the part i
   CHECK(ids_in(run.follow_ups()) == (is_waived ? kNoSentences : one_kill));
   CHECK(run.false_claims().size() == (is_waived ? 0U : 1U));
   planned.add(run.follow_ups());
-  CHECK(run.untried_recoveries() == Sentences{"api"});  // no kill has come before it was ready
+  CHECK(prevents_a_pass(run.finished().cells.back()) == !is_waived);  // no kill has met it
+}
+
+TEST_CASE("a kill at another sync with the same number does not stand for a rare one") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const std::string killed_at = GENERATE("/data/tmpwxhrtb", "/data/tmp12345", "/data/db");
+  CAPTURE(killed_at);
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "fsync", "/data/tmpqkzvxw");
+  const std::string kill = "/SIGKILL twice/api/api.fsync.before";
+  planned.add(run.follow_ups());
+  REQUIRE(planned.state.cells.back().result.id == "node.pay.answer.before" + kill);
+  run.restart(1, "api", 201);
+  run.file_call(201, "api", "fsync", "/data/tmpzrhkmv");
+  run.restart(2, "api", 301);
+  run.file_call(301, "api", "fsync", killed_at.c_str());
+  run.restart(3, "api", 303, "SIGKILL", "api.fsync.before");
+  const bool is_ordinary = killed_at == "/data/db";
+  if (is_ordinary) run.file_call(303, "api", "fsync", "/data/db");
+  CHECK(lists(ids_in(run.follow_ups()), "db.claim.answer.before" + kill) == is_ordinary);
+  CHECK(prevents_a_pass(run.finished().cells.back()) == is_ordinary);
+}
+
+TEST_CASE("the removal of a temporary file stands for that of another, but not of a lasting one") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const bool is_lasting = GENERATE(false, true);
+  const std::string met = GENERATE("/data/tmpwxhrtb", "/data/tmp12345");
+  const auto recover = [&](std::int64_t rule, std::int64_t at_s, const std::string& removed) {
+    run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
+    run.call_after(at_s, "fsync", "/db", {{"removed", {removed}}});
+  };
+  recover(0, 101, is_lasting ? "/data/log" : "/data/tmpqkzvxw");
+  recover(1, 201, is_lasting ? "/data/log" : "/data/tmpzrhkmv");
+  planned.add(run.follow_ups());
+  recover(2, 301, met);
+  run.restart(3, "api", 303, "SIGKILL", "api.fsync(db).before");
+  CHECK(prevents_a_pass(run.finished().cells.back()) == is_lasting);
 }
 
 TEST_CASE("a start's rare renames get kills that do not depend on the digits in their names") {
@@ -1021,7 +1059,8 @@ TEST_CASE("a start's rare renames get kills that do not depend on the digits in 
 }
 
 TEST_CASE("a kill at a sync that is known by its number meets a change only during the start") {
-  Planned planned{Service()};
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const bool is_early = GENERATE(true, false);
   run.restart(0, "api", 101);
@@ -1033,7 +1072,7 @@ TEST_CASE("a kill at a sync that is known by its number meets a change only duri
   run.call_after(is_early ? 301 : 303, "fsync", "/tmpwxhrtb", {{"emptied", {"/log"}}});
   run.restart(3, "api", 305, "SIGKILL", "api.fsync.before");
   const auto is_gap = [](const Cell& one) { return one.rules.empty(); };
-  CHECK(std::ranges::count_if(run.finished().cells, is_gap) == (is_early ? 0 : 1));
+  CHECK(std::ranges::count_if(run.finished().cells, is_gap) == (is_early ? 0 : is_waived ? 1 : 2));
 }
 
 TEST_CASE("of the changes that no kill met, an emptied file is named first") {
@@ -1160,7 +1199,8 @@ TEST_CASE("verify refuses a pass whose start had changed a file and was never ki
   CHECK(claims.check_untested().size() == refusals + (is_waived ? 1 : 0));
 }
 
-TEST_CASE("a start with too many changes prevents a pass at once, unless they are waived") {
+TEST_CASE(
+    "too many changes that a start's kill has missed prevent a pass, unless they are waived") {
   const bool is_waived = GENERATE(false, true);
   const std::size_t files = GENERATE(32U, 33U);
   Planned planned{with_repairs(is_waived)};
@@ -1169,7 +1209,10 @@ TEST_CASE("a start with too many changes prevents a pass at once, unless they ar
   for (std::size_t i = 0; i < files; ++i)
     removed.push_back({'/', static_cast<char>('g' + i / 10), static_cast<char>('g' + i % 10)});
   run.restart(0, "api", 101);
-  run.call_after(101, "fsync", "/db", {{"removed", removed}});
+  run.restart(0, "api", 105);
+  for (const int at_s : {101, 105}) run.call_after(at_s, "fsync", "/db", {{"removed", removed}});
+  CHECK(std::ranges::none_of(run.follow_ups().cells, prevents_a_pass));
+  planned.add(run.follow_ups());
   CHECK(std::ranges::count_if(run.follow_ups().cells, prevents_a_pass) ==
         (files == 33 && !is_waived ? 1 : 0));
 }
@@ -1182,7 +1225,8 @@ TEST_CASE("only a part of the system can have its repairs waived") {
 }
 
 TEST_CASE("a change that no kill meets gets three cells on each side of a rename, and is named") {
-  Planned planned{with_repairs(true)};
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned,
                         {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
                          "db.insert.answer.before/SIGKILL/sender", "(any time)/SIGKILL/api"});
@@ -1196,9 +1240,13 @@ TEST_CASE("a change that no kill meets gets three cells on each side of a rename
     for (const Cell& cell : plan.cells)
       planned.state.cells.emplace_back(cell).result.status = chaos::record::CellStatus::Exercised;
   }
-  CHECK(lists(run.finished().not_planned,
-              "kills at api.rename(db).after in a recovery that has shortened data/log: the part "
-              "was never killed in that state"));
+  const std::string kills =
+      "kills at api.rename(db).after in a recovery that has shortened data/log";
+  const Exploration state = run.finished();
+  if (is_waived)
+    CHECK(lists(state.not_planned, kills + ": the part was never killed in that state"));
+  else
+    CHECK(lists(ids_in({state.cells, {}}), "(missing)/" + kills));
 }
 
 TEST_CASE("an operation's sync does not stand for a repeat that only some starts make") {

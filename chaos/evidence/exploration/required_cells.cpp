@@ -481,6 +481,8 @@ Sentences RequiredCells::not_covered() const {
        "listed under `explore.procedure_taps`");
   note("pauses, delays and outages at the taps ", scope_.standby_taps,
        "listed under `explore.standby_taps`");
+  note("kills at the rare calls and changes of the start of ", scope_.untested_repairs,
+       "listed under `explore.untested_repairs`");
   if (version_ >= explore::kRecoveryCallsVersion)
     note("kills at the system calls of the recovery of ",
          explore::parts_without_own_work(topology_, workload_, observation_),

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <initializer_list>
 #include <limits>
 #include <map>
@@ -75,11 +76,19 @@ Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
   });
 }
 
+std::string changed_file(const std::string& path) {
+  const std::string name = file_pattern(path, true);
+  return name.find('/') == std::string::npos ? in_folder(path, name) : name;
+}
+
+FileChange synced_file(const power::NamedCall& call) {
+  return {.file = changed_file(call.paths.back()), .when = FileChange::When::Synced};
+}
+
 std::set<FileChange> changes_of(const record::PartLine& line) {
   std::set<FileChange> out;
   const auto add = [&out](FileChange::Kind kind, const std::string& path, FileChange::When when) {
-    const std::string name = file_pattern(path, true);
-    out.insert({kind, name.find('/') == std::string::npos ? in_folder(path, name) : name, when});
+    out.insert({kind, changed_file(path), when});
   };
   const std::array lists{&line.removed, &line.emptied, &line.shortened, &line.overwritten};
   for (std::size_t i = 0; i < lists.size(); ++i) {
@@ -164,12 +173,33 @@ std::set<FileChange> changes_met_by(const record::FaultLine& fault, const Proces
   const auto point = experiment::parse_call_point(fault.point);
   if (!point) return {};
   for (auto one = process.calls.rbegin(); one != process.calls.rend(); ++one) {
-    if (one->at_us <= fault.reached_us.value_or(fault.sent_us) && one->call.name == point->call &&
-        one->call.matches(point->filter))
-      return point->filter.empty() && process.is_ready_at(one->at_us) ? std::set<FileChange>{}
-                                                                      : one->changes;
+    if (one->at_us > fault.reached_us.value_or(fault.sent_us) || one->call.name != point->call ||
+        !one->call.matches(point->filter))
+      continue;
+    if (!point->filter.empty()) return one->changes;
+    if (process.is_ready_at(one->at_us)) return {};
+    std::set<FileChange> out = one->changes;
+    if (!one->call.paths.empty()) out.insert(synced_file(one->call));
+    return out;
   }
   return {};
+}
+
+// Each start may make and remove temporary files with random names.
+void add_nameless(std::set<FileChange>& met, const ProcessCalls& killed,
+                  const std::vector<ProcessCalls>& processes) {
+  for (FileChange change : std::set(met)) {
+    const auto has_it = [&change](const RestartedCall& one) {
+      if (change.when != FileChange::When::Synced) return one.changes.contains(change);
+      return !one.call.paths.empty() && synced_file(one.call) == change;
+    };
+    const auto is_other_user = [&](const ProcessCalls& process) {
+      return &process != &killed && std::ranges::any_of(process.calls, has_it);
+    };
+    if (std::ranges::any_of(processes, is_other_user)) continue;
+    change.file = std::filesystem::path(change.file).remove_filename().string();
+    met.insert(change);
+  }
 }
 
 // The narrowest under which these steps have such a call. Unlike a filter that is made from one
@@ -369,8 +399,11 @@ class PartSightings {
       const bool is_listed = !is_limited || pass <= listed_passes();
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
-        // A sync that is known only by its number can be mistaken for an operation's too.
-        seen.is_usual = seen.is_usual || usual || (tests_whole_start_ && filter.empty());
+        if (tests_whole_start_ && filter.empty() && !one.call.paths.empty()) {
+          seen.rules_by_change[synced_file(one.call)].insert(process.restart.rule);
+          seen.needed_changes.insert(synced_file(one.call));
+        }
+        seen.is_usual = seen.is_usual || usual;
         seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call, filter);
       }
       if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) &&
@@ -458,8 +491,12 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     const record::FaultLine* next = next_fault(restart, faults);
     if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
       out.early_rules.insert(next->rule);
-    if (next != nullptr)
-      out.changes_at_faults[next->rule] = changes_met_by(*next, processes.back());
+  }
+  for (const ProcessCalls& process : processes) {
+    const record::FaultLine* next = next_fault(process.restart, faults);
+    if (next == nullptr) continue;
+    out.changes_at_faults[next->rule] = changes_met_by(*next, process);
+    add_nameless(out.changes_at_faults[next->rule], process, processes);
   }
   PartSightings sightings(part, processes, observation, is_waived, version);
   for (const ProcessCalls& process : processes) {

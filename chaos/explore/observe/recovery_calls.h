@@ -41,7 +41,9 @@ struct FileChange {
   Kind kind = Kind::Removed;
   std::string file;  // see in_folder()
   // Just: since the previous call. Earlier: before that call. ByCall: by this call, a rename.
-  enum class When : std::uint8_t { Just, Earlier, ByCall };
+  // Synced: no change is known, and `kind` means nothing. This call syncs the file, and a trigger
+  // can name the call only by its number, which another sync may have in another recovery.
+  enum class When : std::uint8_t { Just, Earlier, ByCall, Synced };
   When when = When::Just;
 
   [[nodiscard]] bool is_newly_empty() const {
@@ -65,7 +67,8 @@ struct RecoveryCalls {
   std::vector<UntriedCall> untried;
   std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
   std::vector<CallAfterChange> after_changes;
-  // By the rule of a fault: the changes of the call at which it hit a restarted part.
+  // By the rule of a fault: the changes of the call at which it hit a restarted part. One whose
+  // file no other process of the run has touched is listed again, with only its folder.
   std::map<std::size_t, std::set<FileChange>> changes_at_faults;
 };
 
