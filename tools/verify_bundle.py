@@ -9217,7 +9217,6 @@ REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvati
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
 RESTART_WAIVER, TAP_WAIVER = "all-parts-restarted", "all-connections-tapped"
 ALL_REPAIRS_VERSION, REPAIR_WAIVER = 8, "all-repairs-tested"
-SCOPE_WAIVERS = {RESTART_WAIVER, TAP_WAIVER, REPAIR_WAIVER}
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -9422,8 +9421,11 @@ class Exploration:
         return self.stated["version"] >= MEASURED_VERSION and self.stated["verdict"] == "pass"
 
     def check_waivers(self) -> None:
+        of_scope = {RESTART_WAIVER, TAP_WAIVER}
+        if self.stated["version"] >= ALL_REPAIRS_VERSION:
+            of_scope.add(REPAIR_WAIVER)
         if self.is_measured_pass() and self.stated["waivers"] != sorted(
-                self.waivers | (SCOPE_WAIVERS & set(self.stated["waivers"]))):
+                self.waivers | (of_scope & set(self.stated["waivers"]))):
             self.find("`waivers` are not those of its runs")
 
     def unobserved(self) -> str:

@@ -27,7 +27,7 @@ using record::CellStatus;
 
 constexpr std::ptrdiff_t kMostProvokers = 4;  // that are tried for one call
 constexpr std::size_t kMostCellsOfRepair = 3;
-constexpr std::size_t kMostMissedRepairs = 32;  // of one part
+constexpr std::size_t kMostMissedRepairs = 32;  // of one part, that the file could waive
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
 // it. Of a rolling restart, one stop is enough.
@@ -298,27 +298,18 @@ class FollowUps {
       const bool lacks_kill = all.lacks_kill(repair);
       if (all.is_hit(repair) || (!lacks_kill && repair.change.when == FileChange::When::Synced))
         continue;
-      if (lacks_kill && counts_as_missed(repair) && ++missed[repair.part] == kMostMissedRepairs + 1)
-        add_too_many_repairs(repair.part);
       // Each kill in a recovery leaves other temporary files for the next one to change. Cells
       // for all of those would more than double the plan of a program with an embedded database.
       const std::ptrdiff_t most_faults = lacks_kill ? kMostProvokingFaults : 1;
       std::erase_if(call.second,
                     [&](const Cell& first) { return faults_in_a_row(first) > most_faults; });
-      add_repair(call.first, std::move(call.second));
+      const bool was_tried = add_repair(call.first, std::move(call.second));
+      const bool counts = was_tried && lacks_kill && !repair.change.is_newly_empty() &&
+                          repair.change.when != FileChange::When::Earlier;
+      if (counts && ++missed[repair.part] == kMostMissedRepairs + 1)
+        add_too_many_repairs(repair.part);
     }
     return {};
-  }
-
-  // The file could waive it, and a kill at its call has not met it. Each change counts once.
-  [[nodiscard]] bool counts_as_missed(const Repair& repair) const {
-    if (repair.change.is_newly_empty() || repair.change.when == FileChange::When::Earlier)
-      return false;
-    const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
-    return count_planned([&at](const Cell& cell) {
-             return cell.result.status == CellStatus::Exercised && ends_at_recovery_call(cell) &&
-                    cell.rules.back().trigger == at;
-           }) > 0;
   }
 
   // The remedy starts a new exploration, so the user should not learn it at the end of this one.
@@ -331,8 +322,9 @@ class FollowUps {
   }
 
   // One cell at a time, and only once the call's own cell has held: that one may hit the repair
-  // too, and it excuses a cell that misses the call.
-  void add_repair(const Step& step, std::vector<Cell> provokers) {
+  // too, and it excuses a cell that misses the call. Returns whether a cell after one of these
+  // provokers has run already.
+  bool add_repair(const Step& step, std::vector<Cell> provokers) {
     rank_provokers(provokers, {});
     std::set<std::string> tried;
     std::optional<Cell> next;
@@ -344,16 +336,18 @@ class FollowUps {
           next = std::move(cell);
       }
     }
-    if (!next || tried.size() >= kMostCellsOfRepair) return;
+    const auto is_awaited = [&tried](const Cell& other) {
+      return other.result.status == CellStatus::NotRun && tried.contains(other.result.id);
+    };
+    if (count_planned(is_awaited) > 0) return false;
+    if (!next || tried.size() >= kMostCellsOfRepair) return !tried.empty();
     const Cell& cell = *next;
     const auto has_held = [&](const Cell& other) {
       return other.result.status == CellStatus::Exercised &&
              end_alike(cell, other, exploration_.version);
     };
-    const auto is_awaited = [&tried](const Cell& other) {
-      return other.result.status == CellStatus::NotRun && tried.contains(other.result.id);
-    };
-    if (count_planned(has_held) > 0 && count_planned(is_awaited) == 0) add_checked({cell});
+    if (count_planned(has_held) > 0) add_checked({cell});
+    return !tried.empty();
   }
 
   void add_longer_pauses(std::uint32_t lease_ms) {

@@ -21,28 +21,11 @@ std::string without_numbers(const std::string& file) {
   return std::filesystem::path(file).replace_filename(file_pattern(file)).string();
 }
 
-bool matches(const std::string& pattern, const std::string& file) {
-  return ::fnmatch(pattern.c_str(), file.c_str(), 0) == 0;
-}
-
-// A name that was seen once may be that of a temporary file, which is only synced or removed.
-// file_pattern() has already replaced those random names that have several digits.
-bool stands_for(const FileChange& hit, const FileChange& seen, bool is_seen_once) {
-  if (hit.kind != seen.kind || hit.when != seen.when) return false;
-  const bool is_sync = seen.when == FileChange::When::Synced;
-  const bool may_be_temporary = is_sync || seen.kind == FileChange::Kind::Removed;
-  if (!std::filesystem::path(hit.file).has_filename())
-    return may_be_temporary && is_seen_once &&
-           (is_sync || std::filesystem::path(seen.file).remove_filename() == hit.file);
-  if (without_numbers(hit.file) == without_numbers(seen.file)) return true;
-  return may_be_temporary &&
-         (matches(seen.file, hit.file) || (is_seen_once && matches(hit.file, seen.file)));
-}
-
 }  // namespace
 
 RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
   RunRepairs out;
+  out.names = calls.names;
   for (const CallAfterChange& one : calls.after_changes) {
     const Step& step = one.call.step;
     out.seen.emplace(Repair{step.via, step.point, step.occurrence, one.change}, one);
@@ -61,22 +44,45 @@ RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
 void AllRepairs::add(const RunRepairs& run) {
   hit_.insert(run.hit.begin(), run.hit.end());
   for (const auto& [repair, one] : run.seen) {
-    Sightings& all = seen_[repair];
-    all.recoveries += one.call.rules.size();
-    all.needs_kill = all.needs_kill || one.needs_kill;
+    seen_.insert(repair);
+    if (one.needs_kill) needed_.insert(repair);
+  }
+  for (const auto& [name, use] : run.names) {
+    NameUse& all = names_[name];
+    all = {all.calls + use.calls, all.changes + use.changes, use.is_known};
   }
 }
 
+// A temporary file is only synced or removed. file_pattern() has replaced those random names that
+// have several digits, so one of the two names may be a pattern.
+bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
+  const FileChange& seen = repair.change;
+  if (hit.kind != seen.kind || hit.when != seen.when) return false;
+  if (without_numbers(hit.file) == without_numbers(seen.file)) return true;
+  const bool is_sync = seen.when == FileChange::When::Synced;
+  if (!is_sync && seen.kind != FileChange::Kind::Removed) return false;
+  const auto is_random = [&](const std::string& file) {
+    return file.find('*') == std::string::npos && !names_.at({repair.part, file}).is_lasting();
+  };
+  const auto fits = [&](const std::string& pattern, const std::string& file) {
+    return is_random(file) && ::fnmatch(pattern.c_str(), file.c_str(), 0) == 0;
+  };
+  const bool share_folder = std::filesystem::path(hit.file).parent_path() ==
+                            std::filesystem::path(seen.file).parent_path();
+  return fits(hit.file, seen.file) || fits(seen.file, hit.file) ||
+         (is_random(hit.file) && is_random(seen.file) && (is_sync || share_folder));
+}
+
 bool AllRepairs::lacks_kill(const Repair& repair) const {
-  const Sightings& all = seen_.at(repair);
+  if (!needed_.contains(repair)) return false;
   const auto call_of = [](const Repair& one) {
     return std::tie(one.part, one.point, one.occurrence);
   };
   for (auto hit = hit_.lower_bound({repair.part, repair.point, repair.occurrence, {}});
        hit != hit_.end() && call_of(*hit) == call_of(repair); ++hit) {
-    if (stands_for(hit->change, repair.change, all.recoveries == 1)) return false;
+    if (stands_for(hit->change, repair)) return false;
   }
-  return all.needs_kill;
+  return true;
 }
 
 std::string repairs_waiver_remedy(const std::string& part) {

@@ -28,6 +28,7 @@ struct Repair {
 struct RunRepairs {
   std::map<Repair, CallAfterChange> seen;
   std::set<Repair> hit;
+  NameUses names;
 };
 
 // `rules` are the faults of the run.
@@ -36,21 +37,18 @@ struct RunRepairs {
 // Those of all runs.
 class AllRepairs {
  public:
-  struct Sightings {
-    std::size_t recoveries = 0;
-    bool needs_kill = false;  // see CallAfterChange
-  };
-
   void add(const RunRepairs& run);
-  [[nodiscard]] const std::map<Repair, Sightings>& seen() const { return seen_; }
+  [[nodiscard]] const std::set<Repair>& seen() const { return seen_; }
   [[nodiscard]] bool is_hit(const Repair& repair) const { return hit_.contains(repair); }
   // It needs a kill, and none has hit it or the same change to a file with another number or
   // random name. That prevents a pass.
   [[nodiscard]] bool lacks_kill(const Repair& repair) const;
 
  private:
-  std::map<Repair, Sightings> seen_;
-  std::set<Repair> hit_;
+  [[nodiscard]] bool stands_for(const FileChange& hit, const Repair& repair) const;
+
+  std::set<Repair> seen_, needed_, hit_;
+  NameUses names_;
 };
 
 // For the reason of a gap: how the file waives the repairs of this part.

@@ -106,7 +106,7 @@ void UntriedCalls::add(const RunLessons& lessons) {
 
 std::vector<Repair> UntriedCalls::missed_repairs() const {
   std::vector<Repair> out;
-  for (const auto& [repair, sightings] : repairs_.seen()) {
+  for (const Repair& repair : repairs_.seen()) {
     if (!repairs_.is_hit(repair)) out.push_back(repair);
   }
   return out;
@@ -129,7 +129,9 @@ std::vector<std::string> UntriedCalls::parts() const {
 
 std::vector<std::string> UntriedCalls::sentences() const {
   std::vector<Repair> missed = missed_repairs();
-  std::ranges::stable_partition(missed, &FileChange::is_newly_empty, &Repair::change);
+  std::ranges::stable_sort(missed, {}, [](const Repair& one) {
+    return std::pair(!one.change.is_newly_empty(), one.change.when == FileChange::When::Synced);
+  });
   std::vector<std::string> out;
   out.reserve(missed.size());
   for (const Repair& repair : missed) out.push_back(kills_after(repair) + ": " + kNeverKilled);
@@ -143,7 +145,7 @@ std::vector<std::string> UntriedCalls::sentences() const {
 std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
   std::vector<Cell> out;
   if (version < kLaterPassesVersion) return out;
-  for (const auto& [repair, sightings] : repairs_.seen()) {
+  for (const Repair& repair : repairs_.seen()) {
     const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
     if (!repairs_.lacks_kill(repair) || !has_cell(at, cells_)) continue;
     std::string reason = std::string(kNeverKilled) +

@@ -88,7 +88,7 @@ KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
 
 
 class Recovery(unittest.TestCase):
-    def explore(self, flaw, exit_code, signer=SIGNER):
+    def explore(self, flaw, exit_code, signer=SIGNER, **scope):
         folder = self.folder = fresh_runs("explore-recovery-" + flaw)
         (folder / "signer.py").write_text(signer)
         port, = free_ports(1)
@@ -96,6 +96,7 @@ class Recovery(unittest.TestCase):
         file["extensions"][0]["system"]["parts"]["signer"]["command"] = [
             sys.executable, "-B", str(folder / "signer.py"),
             str(ROOT / "chaos/experiments/signing"), str(port), flaw]
+        file["extensions"][0]["explore"].update(scope)
         (folder / "e.yaml").write_text(json.dumps(file))
         done = roulette("explore", folder / "e.yaml", "--out", folder / "out", timeout=200)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
@@ -147,17 +148,28 @@ class Recovery(unittest.TestCase):
                           "signer.rename(counter).before", "signer.rename(counter).after"})
         self.assertEqual(stated["untried_recoveries"], [])
 
+    def bundle(self):
+        write_forgers_key(self.folder)
+        done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return self.folder / "out.tar"
+
+    def assert_verified(self, bundle, words):
+        done = roulette("verify", bundle)
+        for code, out in ((done.returncode, done.stdout), verified(bundle)):
+            self.assertEqual((code, words in out), (0, True), out)
+
+    def test_waived(self):
+        stated = self.explore("sound", 0, untested_repairs=["signer"])
+        self.assertEqual(stated["waivers"].count("all-repairs-tested"), 1)
+        self.assert_verified(self.bundle(), "all-repairs-tested")
+
     def test_looping(self):
         """Its ninth sync of the new file gets no kill, and a bundle cannot hide that."""
         stated = self.explore("looping", 0)
         self.assertEqual(stated["untried_recoveries"], ["signer"])
-        write_forgers_key(self.folder)
-        done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        bundle = self.folder / "out.tar"
-        done = roulette("verify", bundle)
-        for code, out in ((done.returncode, done.stdout), verified(bundle)):
-            self.assertEqual((code, "in the recovery of signer not tested" in out), (0, True), out)
+        bundle = self.bundle()
+        self.assert_verified(bundle, "in the recovery of signer not tested")
         forger = ExplorationForger(bundle)
         forger.stated["untried_recoveries"] = []
         bundle.write_bytes(forger.signed("pass"))

@@ -1010,18 +1010,32 @@ TEST_CASE("a start's rare sync gets a kill without any change, unless the part i
   CHECK(prevents_a_pass(run.finished().cells.back()) == !is_waived);  // no kill has met it
 }
 
+TEST_CASE("a start's rare sync of all files is not met by a kill at the sync of one") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string killed_at = GENERATE("", "/data/tmpwxhrtb", "/data/tmp12345");
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "fsync", "");
+  planned.add(run.follow_ups());
+  run.restart(1, "api", 201);
+  run.file_call(201, "api", "fsync", killed_at.c_str());
+  run.restart(2, "api", 203, "SIGKILL", "api.fsync.before");
+  CHECK(prevents_a_pass(run.finished().cells.back()) == !killed_at.empty());
+}
+
 TEST_CASE("a kill at another sync with the same number does not stand for a rare one") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const std::string killed_at = GENERATE("/data/tmpwxhrtb", "/data/tmp12345", "/data/db");
-  CAPTURE(killed_at);
+  const char* rare = GENERATE("/data/tmpzrhkmv", "/data/tmp67890");
+  CAPTURE(killed_at, rare);
   run.restart(0, "api", 101);
   run.file_call(101, "api", "fsync", "/data/tmpqkzvxw");
   const std::string kill = "/SIGKILL twice/api/api.fsync.before";
   planned.add(run.follow_ups());
   REQUIRE(planned.state.cells.back().result.id == "node.pay.answer.before" + kill);
   run.restart(1, "api", 201);
-  run.file_call(201, "api", "fsync", "/data/tmpzrhkmv");
+  run.file_call(201, "api", "fsync", rare);
   run.restart(2, "api", 301);
   run.file_call(301, "api", "fsync", killed_at.c_str());
   run.restart(3, "api", 303, "SIGKILL", "api.fsync.before");
@@ -1034,14 +1048,22 @@ TEST_CASE("a kill at another sync with the same number does not stand for a rare
 TEST_CASE("the removal of a temporary file stands for that of another, but not of a lasting one") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
-  const bool is_lasting = GENERATE(false, true);
+  const std::string lasting = GENERATE("", "removed twice", "synced twice", "observed");
+  const bool is_lasting = !lasting.empty();
+  if (lasting == "observed")
+    planned.state.observation.steps.emplace_back(sync_of("api")).point = "api.fsync(log).before";
+  CAPTURE(lasting);
   const std::string met = GENERATE("/data/tmpwxhrtb", "/data/tmp12345");
   const auto recover = [&](std::int64_t rule, std::int64_t at_s, const std::string& removed) {
     run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
     run.call_after(at_s, "fsync", "/db", {{"removed", {removed}}});
   };
   recover(0, 101, is_lasting ? "/data/log" : "/data/tmpqkzvxw");
-  recover(1, 201, is_lasting ? "/data/log" : "/data/tmpzrhkmv");
+  recover(1, 201, lasting == "removed twice" ? "/data/log" : "/data/tmpzrhkmv");
+  if (lasting == "synced twice") {
+    run.file_call(110, "api", "fsync", "/data/log");
+    run.file_call(210, "api", "fsync", "/data/log");
+  }
   planned.add(run.follow_ups());
   recover(2, 301, met);
   run.restart(3, "api", 303, "SIGKILL", "api.fsync(db).before");
@@ -1204,15 +1226,20 @@ TEST_CASE(
   const bool is_waived = GENERATE(false, true);
   const std::size_t files = GENERATE(32U, 33U);
   Planned planned{with_repairs(is_waived)};
-  const FollowedRun run(planned, {kKillAtPayment});
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   Sentences removed;
   for (std::size_t i = 0; i < files; ++i)
     removed.push_back({'/', static_cast<char>('g' + i / 10), static_cast<char>('g' + i % 10)});
   run.restart(0, "api", 101);
-  run.restart(0, "api", 105);
-  for (const int at_s : {101, 105}) run.call_after(at_s, "fsync", "/db", {{"removed", removed}});
-  CHECK(std::ranges::none_of(run.follow_ups().cells, prevents_a_pass));
-  planned.add(run.follow_ups());
+  run.call_after(101, "fsync", "/db", json::object());
+  run.restart(1, "api", 201);
+  run.call_after(201, "fsync", "/db", {{"removed", removed}});
+  for (const char* first : {"node.pay", "db.claim"}) {  // only the second leads to the changes
+    const CellPlan plan = run.follow_ups();
+    REQUIRE(ids_in(plan) == Sentences{first + std::string(".answer.before/SIGKILL twice/api/") +
+                                      "api.fsync(db).before"});
+    planned.add(plan);
+  }
   CHECK(std::ranges::count_if(run.follow_ups().cells, prevents_a_pass) ==
         (files == 33 && !is_waived ? 1 : 0));
 }

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <initializer_list>
 #include <limits>
 #include <map>
@@ -22,6 +21,7 @@ namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::uint64_t kMostPasses = std::numeric_limits<std::uint32_t>::max();
+constexpr char kAllFiles[] = "all files";  // what sync() and syncfs() sync
 
 using RunFaults = std::vector<record::FaultLine>;
 
@@ -82,7 +82,8 @@ std::string changed_file(const std::string& path) {
 }
 
 FileChange synced_file(const power::NamedCall& call) {
-  return {.file = changed_file(call.paths.back()), .when = FileChange::When::Synced};
+  return {.file = call.paths.empty() ? kAllFiles : changed_file(call.paths.back()),
+          .when = FileChange::When::Synced};
 }
 
 std::set<FileChange> changes_of(const record::PartLine& line) {
@@ -179,27 +180,10 @@ std::set<FileChange> changes_met_by(const record::FaultLine& fault, const Proces
     if (!point->filter.empty()) return one->changes;
     if (process.is_ready_at(one->at_us)) return {};
     std::set<FileChange> out = one->changes;
-    if (!one->call.paths.empty()) out.insert(synced_file(one->call));
+    out.insert(synced_file(one->call));
     return out;
   }
   return {};
-}
-
-// Each start may make and remove temporary files with random names.
-void add_nameless(std::set<FileChange>& met, const ProcessCalls& killed,
-                  const std::vector<ProcessCalls>& processes) {
-  for (FileChange change : std::set(met)) {
-    const auto has_it = [&change](const RestartedCall& one) {
-      if (change.when != FileChange::When::Synced) return one.changes.contains(change);
-      return !one.call.paths.empty() && synced_file(one.call) == change;
-    };
-    const auto is_other_user = [&](const ProcessCalls& process) {
-      return &process != &killed && std::ranges::any_of(process.calls, has_it);
-    };
-    if (std::ranges::any_of(processes, is_other_user)) continue;
-    change.file = std::filesystem::path(change.file).remove_filename().string();
-    met.insert(change);
-  }
 }
 
 // The narrowest under which these steps have such a call. Unlike a filter that is made from one
@@ -218,6 +202,27 @@ std::optional<std::string> usual_filter(std::initializer_list<const std::vector<
     }
   }
   return out;
+}
+
+void count_names(const std::string& part, const ProcessCalls& process,
+                 const Observation& observation, NameUses& out) {
+  std::set<std::string> called, changed;
+  for (const RestartedCall& one : process.calls) {
+    called.insert(synced_file(one.call).file);
+    for (const FileChange& change : one.changes) changed.insert(change.file);
+  }
+  const auto use_of = [&](const std::string& file) -> NameUse& {
+    const auto is_observed = [&](const char* call) {
+      const std::optional<std::string> filter =
+          usual_filter({&observation.steps, &observation.background}, part, {call, {file}});
+      return filter && filter->find('*') == std::string::npos;
+    };
+    NameUse& use = out[{part, file}];
+    use.is_known = file == kAllFiles || is_observed("fsync") || is_observed("rename");
+    return use;
+  };
+  for (const std::string& file : called) ++use_of(file).calls;
+  for (const std::string& file : changed) ++use_of(file).changes;
 }
 
 // A name such as state.3 may count the starts, so a digit that stands alone is not kept. One in a
@@ -399,7 +404,7 @@ class PartSightings {
       const bool is_listed = !is_limited || pass <= listed_passes();
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
-        if (tests_whole_start_ && filter.empty() && !one.call.paths.empty()) {
+        if (tests_whole_start_ && is_early && filter.empty()) {
           seen.rules_by_change[synced_file(one.call)].insert(process.restart.rule);
           seen.needed_changes.insert(synced_file(one.call));
         }
@@ -491,12 +496,9 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     const record::FaultLine* next = next_fault(restart, faults);
     if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
       out.early_rules.insert(next->rule);
-  }
-  for (const ProcessCalls& process : processes) {
-    const record::FaultLine* next = next_fault(process.restart, faults);
-    if (next == nullptr) continue;
-    out.changes_at_faults[next->rule] = changes_met_by(*next, process);
-    add_nameless(out.changes_at_faults[next->rule], process, processes);
+    if (next != nullptr)
+      out.changes_at_faults[next->rule] = changes_met_by(*next, processes.back());
+    count_names(part, processes.back(), observation, out.names);
   }
   PartSightings sightings(part, processes, observation, is_waived, version);
   for (const ProcessCalls& process : processes) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/explore/observe/provoked.h"
@@ -62,14 +63,24 @@ struct CallAfterChange {
   bool needs_kill = false;
 };
 
+// How many restarted processes have used a name. A temporary file has a random one, so one process
+// syncs it, and at most one removes it.
+struct NameUse {
+  std::size_t calls = 0, changes = 0;
+  bool is_known = false;  // the observation has it, or it stands for all files
+
+  [[nodiscard]] bool is_lasting() const { return is_known || calls > 1 || changes > 1; }
+};
+using NameUses = std::map<std::pair<std::string, std::string>, NameUse>;  // by part and file
+
 struct RecoveryCalls {
   std::vector<ProvokedStep> steps;
   std::vector<UntriedCall> untried;
   std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
   std::vector<CallAfterChange> after_changes;
-  // By the rule of a fault: the changes of the call at which it hit a restarted part. One whose
-  // file no other process of the run has touched is listed again, with only its folder.
+  // By the rule of a fault: the changes of the call at which it hit a restarted part.
   std::map<std::size_t, std::set<FileChange>> changes_at_faults;
+  NameUses names;
 };
 
 // Those of `parts` whose calls the observing run intercepted, and this run did not.
