@@ -272,9 +272,12 @@ class FollowUps {
         return add_checked(std::move(cells));
       }
       if (count_alike(cells.front()) > 0) return;
-      return out_.cells.push_back(
-          gap_cell(step.point, "it was seen only after three or more faults in a row, as in " +
-                                   first.result.id + ". Test it with a `sequence` of your own"));
+      std::string reason = "it was seen only after three or more faults in a row, as in " +
+                           first.result.id + ". Test it with a `sequence` of your own";
+      if (!is_message(step) && exploration_.version >= kAllRepairsVersion &&
+          !lists(scope_.untested_repairs, step.via))
+        reason += ". If only a few starts make this call, " + repairs_waiver_remedy(step.via);
+      return out_.cells.push_back(gap_cell(step.point, reason));
     }
   }
 
