@@ -325,8 +325,8 @@ class FollowUps {
   }
 
   // One cell at a time, and only once the call's own cell has held: that one may hit the repair
-  // too, and it excuses a cell that misses the call. Returns whether a cell after one of these
-  // provokers has run already.
+  // too, and it excuses a cell that misses the call. Returns whether cells after these provokers
+  // have run, and no further one follows.
   bool add_repair(const Step& step, std::vector<Cell> provokers) {
     rank_provokers(provokers, {});
     std::set<std::string> tried;
@@ -349,8 +349,9 @@ class FollowUps {
       return other.result.status == CellStatus::Exercised &&
              end_alike(cell, other, exploration_.version);
     };
-    if (count_planned(has_held) > 0) add_checked({cell});
-    return !tried.empty();
+    if (count_planned(has_held) == 0) return !tried.empty();
+    add_checked({cell});
+    return false;
   }
 
   void add_longer_pauses(std::uint32_t lease_ms) {

@@ -62,7 +62,8 @@ bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
   const bool is_sync = seen.when == FileChange::When::Synced;
   if (!is_sync && seen.kind != FileChange::Kind::Removed) return false;
   const auto is_random = [&](const std::string& file) {
-    return file.find('*') == std::string::npos && !names_.at({repair.part, file}).is_lasting();
+    const auto use = names_.find({repair.part, file});
+    return use != names_.end() && !use->second.is_lasting();
   };
   const auto fits = [&](const std::string& pattern, const std::string& file) {
     return is_random(file) && ::fnmatch(pattern.c_str(), file.c_str(), 0) == 0;

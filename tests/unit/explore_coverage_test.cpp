@@ -1045,6 +1045,25 @@ TEST_CASE("a kill at another sync with the same number does not stand for a rare
   CHECK(prevents_a_pass(run.finished().cells.back()) == is_ordinary);
 }
 
+TEST_CASE("a random name stands for another in a numbered folder, and with digits in it") {
+  const auto [seen, killed_at] =
+      GENERATE(std::pair("/data-1/tmpqkzvxw", "/data-1/tmpwxhrtb"),
+               std::pair("/data-1/tmpqkzvxw", "/data-1/tmp12345"),
+               std::pair("/data/1f2e3d4c-abcd-41d4-a716-446655440000.tmp",
+                         "/data/550e8400-e29b-41d4-a716-446655440001.tmp"));
+  CAPTURE(seen, killed_at);
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "fsync", seen);
+  planned.add(run.follow_ups());
+  CHECK(prevents_a_pass(run.finished().cells.back()));
+  run.restart(1, "api", 201);
+  run.file_call(201, "api", "fsync", killed_at);
+  run.restart(2, "api", 203, "SIGKILL", "api.fsync.before");
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
 TEST_CASE("the removal of a temporary file stands for that of another, but not of a lasting one") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
