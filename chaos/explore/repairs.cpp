@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <tuple>
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
@@ -46,6 +45,7 @@ void AllRepairs::add(const RunRepairs& run) {
   for (const auto& [repair, one] : run.seen) {
     seen_.insert(repair);
     if (one.needs_kill) needed_.insert(repair);
+    if (one.at_any_pass) at_any_pass_.insert(repair);
   }
   for (const auto& [name, use] : run.names) {
     NameUse& all = names_[name];
@@ -76,12 +76,11 @@ bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
 
 bool AllRepairs::lacks_kill(const Repair& repair) const {
   if (!needed_.contains(repair)) return false;
-  const auto call_of = [](const Repair& one) {
-    return std::tie(one.part, one.point, one.occurrence);
-  };
-  for (auto hit = hit_.lower_bound({repair.part, repair.point, repair.occurrence, {}});
-       hit != hit_.end() && call_of(*hit) == call_of(repair); ++hit) {
-    if (stands_for(hit->change, repair)) return false;
+  const bool at_any_pass = at_any_pass_.contains(repair);
+  for (auto hit = hit_.lower_bound({repair.part, repair.point, 0, {}});
+       hit != hit_.end() && hit->part == repair.part && hit->point == repair.point; ++hit) {
+    if ((at_any_pass || hit->occurrence == repair.occurrence) && stands_for(hit->change, repair))
+      return false;
   }
   return true;
 }

@@ -1064,6 +1064,31 @@ TEST_CASE("a random name stands for another in a numbered folder, and with digit
   CHECK(run.untried_recoveries() == Sentences{"api"});
 }
 
+TEST_CASE("a change at an operation's call is met at any pass, unless it leaves a file empty") {
+  Service service;
+  const bool is_usual = GENERATE(false, true);
+  const std::string change = GENERATE("overwritten", "emptied");
+  const bool is_killed = GENERATE(false, true);
+  CAPTURE(is_usual, change, is_killed);
+  if (is_usual) service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(wal).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    for (const int repeats : {0, 1})
+      run.call_after(101 + 100 * rule, "fsync", "/wal", {{change, {"/wal"}}, {"repeats", repeats}});
+  }
+  planned.add(run.follow_ups());
+  REQUIRE(planned.state.runs.back().cells.at(2).ends_with("api.fsync(wal).before"));
+  if (is_killed) {
+    run.restart(2, "api", 301);
+    run.call_after(301, "fsync", "/wal", {{change, {"/wal"}}});
+    run.restart(3, "api", 303, "SIGKILL", "api.fsync(wal).before");
+  }
+  CHECK(prevents_a_pass(run.finished().cells.back()) ==
+        !(is_killed && is_usual && change == "overwritten"));
+}
+
 TEST_CASE("the removal of a temporary file stands for that of another, but not of a lasting one") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});

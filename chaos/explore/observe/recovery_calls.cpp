@@ -366,8 +366,13 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
     std::vector<ProvokedStep> sides;
     add_sides({step, rules}, sides);
     if (change.when == FileChange::When::ByCall) sides.erase(sides.begin());
+    // Whether an operation's call comes before the part is ready is a race, so no cell may be able
+    // to meet the earlier changes there.
+    const bool is_race = seen.is_usual && change.when == FileChange::When::Earlier;
     for (ProvokedStep& side : sides)
-      out.after_changes.push_back({std::move(side), change, seen.needed_changes.contains(change)});
+      out.after_changes.push_back({std::move(side), change,
+                                   seen.needed_changes.contains(change) && !is_race,
+                                   seen.is_usual && !change.is_newly_empty()});
   }
 }
 

@@ -61,6 +61,9 @@ struct CallAfterChange {
   // A pass needs a kill that meets it, because a start has made it. Once the part is ready, an
   // operation or a timer may have made it instead.
   bool needs_kill = false;
+  // A kill at any pass of its point will do. Operations pass that point too, so the number of a
+  // pass depends on the work that was waiting.
+  bool at_any_pass = false;
 };
 
 // How many restarted processes have used a name. A temporary file has a random one, so one process
