@@ -41,7 +41,7 @@ class AllRepairs {
   [[nodiscard]] const std::set<Repair>& seen() const { return seen_; }
   [[nodiscard]] bool is_hit(const Repair& repair) const { return hit_.contains(repair); }
   // It needs a kill, and none has hit it or the same change to a file with another number or
-  // random name. That prevents a pass.
+  // random name, nor the same change at another pass if that will do. That prevents a pass.
   [[nodiscard]] bool lacks_kill(const Repair& repair) const;
 
  private:

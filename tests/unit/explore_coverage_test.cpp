@@ -1085,8 +1085,13 @@ TEST_CASE("a change at an operation's call is met at any pass, unless it leaves 
     run.call_after(301, "fsync", "/wal", {{change, {"/wal"}}});
     run.restart(3, "api", 303, "SIGKILL", "api.fsync(wal).before");
   }
-  CHECK(prevents_a_pass(run.finished().cells.back()) ==
-        !(is_killed && is_usual && change == "overwritten"));
+  const Exploration state = run.finished();
+  const std::string kills = "kills at api.fsync(wal).before, pass 2, in a recovery that ";
+  const Sentences ids = ids_in({state.cells, {}});
+  const bool is_lenient = is_usual && change == "overwritten";
+  CHECK(lists(ids, "(missing)/" + kills + "has " + change + " wal") == !(is_lenient && is_killed));
+  CHECK(lists(ids, "(missing)/" + kills + "had earlier " + change + " wal") == !is_lenient);
+  CHECK(state.untried_recoveries == (is_lenient && is_killed ? Sentences{"api"} : kNoSentences));
 }
 
 TEST_CASE("the removal of a temporary file stands for that of another, but not of a lasting one") {

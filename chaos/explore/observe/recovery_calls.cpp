@@ -367,8 +367,9 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
     add_sides({step, rules}, sides);
     if (change.when == FileChange::When::ByCall) sides.erase(sides.begin());
     // Whether an operation's call comes before the part is ready is a race, so no cell may be able
-    // to meet the earlier changes there.
-    const bool is_race = seen.is_usual && change.when == FileChange::When::Earlier;
+    // to meet the earlier changes there. Beside an emptied file, they are too dangerous to excuse.
+    const bool is_race = seen.is_usual && change.when == FileChange::When::Earlier &&
+                         std::ranges::none_of(seen.needed_changes, &FileChange::is_newly_empty);
     for (ProvokedStep& side : sides)
       out.after_changes.push_back({std::move(side), change,
                                    seen.needed_changes.contains(change) && !is_race,
