@@ -45,7 +45,7 @@ void AllRepairs::add(const RunRepairs& run) {
   for (const auto& [repair, one] : run.seen) {
     seen_.insert(repair);
     if (one.needs_kill) needed_.insert(repair);
-    if (one.at_any_pass) at_any_pass_.insert(repair);
+    if (one.needs_kill && !one.at_any_pass) needed_at_own_pass_.insert(repair);
   }
   for (const auto& [name, use] : run.names) {
     NameUse& all = names_[name];
@@ -76,7 +76,7 @@ bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
 
 bool AllRepairs::lacks_kill(const Repair& repair) const {
   if (!needed_.contains(repair)) return false;
-  const bool at_any_pass = at_any_pass_.contains(repair);
+  const bool at_any_pass = !needed_at_own_pass_.contains(repair);
   for (auto hit = hit_.lower_bound({repair.part, repair.point, 0, {}});
        hit != hit_.end() && hit->part == repair.part && hit->point == repair.point; ++hit) {
     if ((at_any_pass || hit->occurrence == repair.occurrence) && stands_for(hit->change, repair))

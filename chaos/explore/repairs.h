@@ -47,7 +47,7 @@ class AllRepairs {
  private:
   [[nodiscard]] bool stands_for(const FileChange& hit, const Repair& repair) const;
 
-  std::set<Repair> seen_, needed_, at_any_pass_, hit_;
+  std::set<Repair> seen_, needed_, needed_at_own_pass_, hit_;
   NameUses names_;
 };
 

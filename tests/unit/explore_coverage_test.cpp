@@ -1094,6 +1094,25 @@ TEST_CASE("a change at an operation's call is met at any pass, unless it leaves 
   CHECK(state.untried_recoveries == (is_lenient && is_killed ? Sentences{"api"} : kNoSentences));
 }
 
+TEST_CASE("a removal beside an emptied file must be met at that pass of an operation's call") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(wal).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string change = GENERATE("overwritten", "emptied");
+  run.restart(0, "api", 101);
+  run.call_after(101, "fsync", "/wal", json::object());
+  run.call_after(101, "fsync", "/wal", {{change, {"/wal"}}, {"removed", {"/old"}}, {"repeats", 1}});
+  planned.add(run.follow_ups());
+  REQUIRE(planned.state.runs.back().cells.at(1).ends_with("api.fsync(wal).before"));
+  run.restart(1, "api", 201);
+  run.call_after(201, "fsync", "/wal", {{"removed", {"/old"}}});
+  run.restart(2, "api", 203, "SIGKILL", "api.fsync(wal).before");
+  CHECK(lists(ids_in({run.finished().cells, {}}),
+              "(missing)/kills at api.fsync(wal).before, pass 2, in a recovery that has removed "
+              "old") == (change == "emptied"));
+}
+
 TEST_CASE("the removal of a temporary file stands for that of another, but not of a lasting one") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});

@@ -362,18 +362,19 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
   } else if (!seen.provoked.rules.empty()) {
     out.untried.push_back({UntriedCall::Reason::Seldom, step});
   }
+  // Beside an emptied file, no change is excused.
+  const bool at_any_pass =
+      seen.is_usual && std::ranges::none_of(seen.needed_changes, &FileChange::is_newly_empty);
   for (const auto& [change, rules] : seen.rules_by_change) {
     std::vector<ProvokedStep> sides;
     add_sides({step, rules}, sides);
     if (change.when == FileChange::When::ByCall) sides.erase(sides.begin());
     // Whether an operation's call comes before the part is ready is a race, so no cell may be able
-    // to meet the earlier changes there. Beside an emptied file, they are too dangerous to excuse.
-    const bool is_race = seen.is_usual && change.when == FileChange::When::Earlier &&
-                         std::ranges::none_of(seen.needed_changes, &FileChange::is_newly_empty);
+    // to meet the earlier changes there.
+    const bool is_race = at_any_pass && change.when == FileChange::When::Earlier;
+    const bool needs_kill = seen.needed_changes.contains(change) && !is_race;
     for (ProvokedStep& side : sides)
-      out.after_changes.push_back({std::move(side), change,
-                                   seen.needed_changes.contains(change) && !is_race,
-                                   seen.is_usual && !change.is_newly_empty()});
+      out.after_changes.push_back({std::move(side), change, needs_kill, at_any_pass});
   }
 }
 
