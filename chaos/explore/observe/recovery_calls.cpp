@@ -2,8 +2,6 @@
 #include "chaos/explore/observe/recovery_calls.h"
 
 #include <algorithm>
-#include <array>
-#include <initializer_list>
 #include <limits>
 #include <map>
 #include <optional>
@@ -21,35 +19,6 @@ namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::uint64_t kMostPasses = std::numeric_limits<std::uint32_t>::max();
-constexpr char kAllFiles[] = "all files";  // what sync() and syncfs() sync
-
-using RunFaults = std::vector<record::FaultLine>;
-
-struct RestartedCall {
-  power::NamedCall call;
-  std::int64_t at_us = 0;
-  bool is_beyond_limit = false, fails = false;
-  std::uint64_t repeats = 0;  // see record::PartLine
-  std::set<FileChange> changes = {};
-  bool files_left_out = false;
-};
-
-// Of the process that followed a fault.
-struct ProcessCalls {
-  const record::FaultLine& restart;
-  std::vector<RestartedCall> calls;
-
-  [[nodiscard]] bool recovers_at(std::int64_t at_us) const {
-    return at_us <= std::max(restart.ready_us.value_or(0), restart.passed_us.value_or(0));
-  }
-  [[nodiscard]] bool is_early(std::int64_t at_us) const {
-    return at_us <= restart.ready_us.value_or(0);
-  }
-  // Unlike !is_early(), false if it never became ready.
-  [[nodiscard]] bool is_ready_at(std::int64_t at_us) const {
-    return at_us > restart.ready_us.value_or(at_us);
-  }
-};
 
 // Of one point and occurrence, in one run.
 struct Sightings {
@@ -63,110 +32,6 @@ struct Sightings {
   std::set<FileChange> needed_changes;                          // see CallAfterChange::needs_kill
   bool needs_kill = false;                                      // however rare it is
 };
-
-template <class Take>
-Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
-  const std::string path = run_dir + "/" + record::kPartsRecord.path;
-  if (!files::record_exists(path)) return {};
-  return for_each_line(path, [&](record::FieldReader& line) {
-    record::PartLine seen{.kind = line.read<record::StateLineHead>().kind};
-    if (!seen.is_for_explorations()) return;
-    seen.fields(line);
-    take(seen);
-  });
-}
-
-std::string changed_file(const std::string& path) {
-  const std::string name = file_pattern(path, true);
-  return name.find('/') == std::string::npos ? in_folder(path, name) : name;
-}
-
-FileChange synced_file(const power::NamedCall& call) {
-  return {.file = call.paths.empty() ? kAllFiles : changed_file(call.paths.back()),
-          .when = FileChange::When::Synced};
-}
-
-std::set<FileChange> changes_of(const record::PartLine& line) {
-  std::set<FileChange> out;
-  const auto add = [&out](FileChange::Kind kind, const std::string& path, FileChange::When when) {
-    out.insert({kind, changed_file(path), when});
-  };
-  const std::array lists{&line.removed, &line.emptied, &line.shortened, &line.overwritten};
-  for (std::size_t i = 0; i < lists.size(); ++i) {
-    const auto kind = static_cast<FileChange::Kind>(i);
-    for (const std::string& path : *lists.at(i)) add(kind, path, FileChange::When::Just);
-    if (line.leaves_subject == loss_name(kind))
-      add(kind, std::string(line.subject), FileChange::When::ByCall);
-  }
-  return out;
-}
-
-Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_dir,
-                                                        const std::string& part) {
-  std::vector<RestartedCall> out;
-  const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& seen) {
-    if (seen.part != part || seen.kind == record::PartLine::kNotIntercepted) return;
-    power::NamedCall call{std::string(seen.point), {}};
-    for (const std::string_view name : {seen.from, seen.subject}) {
-      if (!name.empty()) call.paths.emplace_back(name);
-    }
-    out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                   seen.fails, seen.repeats, changes_of(seen), seen.files_left_out});
-  });
-  if (!read) return read.error();
-  return out;
-}
-
-// The faults after which the part was started again. Those of a probe do not count, since each
-// member has kills of its own. Nor do those of a new build, which has its own cells too.
-RunFaults restarts_of(const RunFaults& faults, const std::string& part) {
-  RunFaults out;
-  bool is_upgraded = false;
-  for (const record::FaultLine& fault : faults) {
-    const fault::FaultKind* kind = fault::find_fault(fault.signal);
-    if (fault.victim != part || kind == nullptr || !fault.restarted_us) continue;
-    if (kind->switches_build)
-      is_upgraded = !is_upgraded;
-    else if (kind->ends_victim() && fault.probe.empty() && !is_upgraded)
-      out.push_back(fault);
-  }
-  return out;
-}
-
-std::int64_t replaced_us(const record::FaultLine& restart) {
-  return restart.reaped_us.value_or(restart.restarted_us.value_or(0));
-}
-
-// Null if no later fault hit its part.
-const record::FaultLine* next_fault(const record::FaultLine& restart, const RunFaults& faults) {
-  const auto next = std::ranges::find_if(faults, [&](const record::FaultLine& fault) {
-    return fault.victim == restart.victim && fault.sent_us > replaced_us(restart);
-  });
-  return next == faults.end() ? nullptr : &*next;
-}
-
-// Those of the process that followed the fault. It can make one before `restarted_us` is taken.
-std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const RunFaults& faults,
-                                       std::vector<RestartedCall> calls) {
-  const record::FaultLine* next = next_fault(restart, faults);
-  std::erase_if(calls, [&](const RestartedCall& one) {
-    return one.at_us < replaced_us(restart) || (next != nullptr && one.at_us >= next->sent_us);
-  });
-  return calls;
-}
-
-// A change that is harmless in other recoveries may not be so after an earlier one, such as the
-// removal of a backup. Once the part is ready, most changes are those of operations.
-void add_earlier_changes(ProcessCalls& process) {
-  std::set<FileChange> earlier;
-  for (RestartedCall& one : process.calls) {
-    if (one.changes.empty() || process.is_ready_at(one.at_us)) continue;
-    const std::set<FileChange> own = one.changes;
-    one.changes.insert(earlier.begin(), earlier.end());
-    for (const FileChange& change : own)
-      earlier.insert({change.kind, change.file, FileChange::When::Earlier});
-  }
-}
 
 // Another thread's call can be recorded after the one that was held for the fault. A call that is
 // known only by its number may be an operation's once the part is ready.
@@ -184,24 +49,6 @@ std::set<FileChange> changes_met_by(const record::FaultLine& fault, const Proces
     return out;
   }
   return {};
-}
-
-// The narrowest under which these steps have such a call. Unlike a filter that is made from one
-// name, it is known to match again.
-std::optional<std::string> usual_filter(std::initializer_list<const std::vector<Step>*> lists,
-                                        const std::string& part, power::NamedCall call) {
-  if (call.paths.size() > 1) call.paths.erase(call.paths.begin());
-  std::optional<std::string> out;
-  for (const std::vector<Step>* steps : lists) {
-    for (const Step& step : *steps) {
-      const auto point = experiment::parse_call_point(step.point);
-      if (point && point->part == part && point->call == call.name &&
-          point->filter.empty() == call.paths.empty() && call.matches(point->filter) &&
-          (!out || point->filter.size() > out->size()))
-        out = point->filter;
-    }
-  }
-  return out;
 }
 
 void count_names(const std::string& part, const ProcessCalls& process,
@@ -495,17 +342,14 @@ class PartSightings {
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
                     const RunFaults& faults, const Observation& observation, bool is_waived,
                     std::uint64_t version, RecoveryCalls& out) {
-  const RunFaults restarts = restarts_of(faults, part);
-  std::vector<ProcessCalls> processes;
-  for (const record::FaultLine& restart : restarts) {
-    processes.push_back({restart, calls_after(restart, faults, recorded)});
-    add_earlier_changes(processes.back());
-    const record::FaultLine* next = next_fault(restart, faults);
-    if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
-      out.early_rules.insert(next->rule);
-    if (next != nullptr)
-      out.changes_at_faults[next->rule] = changes_met_by(*next, processes.back());
-    count_names(part, processes.back(), observation, out.names);
+  const std::vector<ProcessCalls> processes = restarted_processes(part, recorded, faults);
+  for (const ProcessCalls& process : processes) {
+    if (const record::FaultLine* next = process.next) {
+      if (next->sent_us <= process.restart.ready_us.value_or(next->sent_us))
+        out.early_rules.insert(next->rule);
+      out.changes_at_faults[next->rule] = changes_met_by(*next, process);
+    }
+    count_names(part, process, observation, out.names);
   }
   PartSightings sightings(part, processes, observation, is_waived, version);
   for (const ProcessCalls& process : processes) {
@@ -518,8 +362,8 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
                        "(docs/reference/limits.md), so later ones are untested"};
     sightings.add(process);
   }
-  const auto crashes = std::ranges::count_if(restarts, [](const record::FaultLine& one) {
-    return fault::find_fault(one.signal)->effect == fault::FaultEffect::Kills;
+  const auto crashes = std::ranges::count_if(processes, [](const ProcessCalls& one) {
+    return fault::find_fault(one.restart.signal)->effect == fault::FaultEffect::Kills;
   });
   sightings.add_to(out, static_cast<std::size_t>(crashes));
   return {};
@@ -536,22 +380,6 @@ bool has_own_work(const Observation& observation, const std::string& part) {
          std::ranges::any_of(observation.background, [&](const Step& step) {
            return is_its(step) && (is_message(step) || step.some_operations);
          });
-}
-
-// The exploration's result already names the parts that the observing run could not intercept.
-Result<std::vector<std::string>> read_not_intercepted(const std::string& run_dir,
-                                                      const Observation& observation,
-                                                      const std::vector<std::string>& parts) {
-  std::set<std::string> named;
-  const Status read = for_each_exploration_line(run_dir, [&named](const record::PartLine& seen) {
-    if (seen.kind == record::PartLine::kNotIntercepted) named.emplace(seen.part);
-  });
-  if (!read) return read.error();
-  std::vector<std::string> out = parts;
-  std::erase_if(out, [&](const std::string& part) {
-    return !named.contains(part) || std::ranges::count(observation.not_intercepted, part) > 0;
-  });
-  return out;
 }
 
 Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,

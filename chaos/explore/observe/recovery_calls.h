@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "chaos/explore/observe/provoked.h"
-#include "chaos/record/content_loss.h"
+#include "chaos/explore/observe/restarted_processes.h"
 
 namespace roulette::chaos::explore {
 
@@ -34,23 +34,6 @@ struct UntriedCall {
   };
   Reason reason = Reason::Seldom;
   Step step;  // its `via` is the part; with NotIntercepted and FilesLeftOut, that is all
-};
-
-// How a recovery has changed what an earlier process had stored.
-struct FileChange {
-  using Kind = record::ContentLoss;
-  Kind kind = Kind::Removed;
-  std::string file;  // see in_folder()
-  // Just: since the previous call. Earlier: before that call. ByCall: by this call, a rename.
-  // Synced: no change is known, and `kind` means nothing. This call syncs the file, and a trigger
-  // can name the call only by its number, which another sync may have in another recovery.
-  enum class When : std::uint8_t { Just, Earlier, ByCall, Synced };
-  When when = When::Just;
-
-  [[nodiscard]] bool is_newly_empty() const {
-    return kind == Kind::Emptied && when != When::Earlier;
-  }
-  auto operator<=>(const FileChange&) const = default;
 };
 
 // The first call after a change, or after a further one before the part is ready. A crash there
@@ -85,11 +68,6 @@ struct RecoveryCalls {
   std::map<std::size_t, std::set<FileChange>> changes_at_faults;
   NameUses names;
 };
-
-// Those of `parts` whose calls the observing run intercepted, and this run did not.
-[[nodiscard]] Result<std::vector<std::string>> read_not_intercepted(
-    const std::string& run_dir, const Observation& observation,
-    const std::vector<std::string>& parts);
 
 // Of these parts, as this version of explore.json reads them. An error if a recovery made more
 // calls than the run has recorded. Each call and change of a start needs a kill, but of the
