@@ -276,7 +276,7 @@ class FollowUps {
                            first.result.id + ". Test it with a `sequence` of your own";
       if (!is_message(step) && exploration_.version >= kAllRepairsVersion &&
           !lists(scope_.untested_repairs, step.via))
-        reason += ". If only a few starts make this call, " + repairs_waiver_remedy(step.via);
+        reason += ". If only a few recoveries make this call, " + repairs_waiver_remedy(step.via);
       return out_.cells.push_back(gap_cell(step.point, reason));
     }
   }
@@ -318,9 +318,9 @@ class FollowUps {
   // The remedy starts a new exploration, so the user should not learn it at the end of this one.
   void add_too_many_repairs(const std::string& part) {
     const std::string reason =
-        "its starts differ in more ways than the plan can test, as those of an embedded database "
-        "do. To pass without those kills, ";
-    out_.cells.push_back(gap_cell("kills after each change in the start of " + part,
+        "its recoveries differ in more ways than the plan can test, as those of an embedded "
+        "database do. To pass without those kills, ";
+    out_.cells.push_back(gap_cell("kills after each change in the recovery of " + part,
                                   reason + repairs_waiver_remedy(part)));
   }
 

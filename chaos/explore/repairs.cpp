@@ -44,8 +44,9 @@ void AllRepairs::add(const RunRepairs& run) {
   hit_.insert(run.hit.begin(), run.hit.end());
   for (const auto& [repair, one] : run.seen) {
     seen_.insert(repair);
-    if (one.needs_kill) needed_.insert(repair);
-    if (one.needs_kill && !one.at_any_pass) needed_at_own_pass_.insert(repair);
+    if (!one.needed_kill) continue;
+    KillPlace& place = needed_.emplace(repair, *one.needed_kill).first->second;
+    place = std::min(place, *one.needed_kill);
   }
   for (const auto& [name, use] : run.names) {
     NameUse& all = names_[name];
@@ -75,10 +76,13 @@ bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
 }
 
 bool AllRepairs::lacks_kill(const Repair& repair) const {
-  if (!needed_.contains(repair)) return false;
-  const bool at_any_pass = !needed_at_own_pass_.contains(repair);
-  for (auto hit = hit_.lower_bound({repair.part, repair.point, 0, {}});
-       hit != hit_.end() && hit->part == repair.part && hit->point == repair.point; ++hit) {
+  const auto needed = needed_.find(repair);
+  if (needed == needed_.end()) return false;
+  const bool at_any_call = needed->second == KillPlace::AnyCall;
+  const bool at_any_pass = needed->second != KillPlace::OwnPass;
+  for (auto hit = hit_.lower_bound({repair.part, at_any_call ? "" : repair.point, 0, {}});
+       hit != hit_.end() && hit->part == repair.part && (at_any_call || hit->point == repair.point);
+       ++hit) {
     if ((at_any_pass || hit->occurrence == repair.occurrence) && stands_for(hit->change, repair))
       return false;
   }

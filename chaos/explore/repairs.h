@@ -41,13 +41,14 @@ class AllRepairs {
   [[nodiscard]] const std::set<Repair>& seen() const { return seen_; }
   [[nodiscard]] bool is_hit(const Repair& repair) const { return hit_.contains(repair); }
   // It needs a kill, and none has hit it or the same change to a file with another number or
-  // random name, nor the same change at another pass if that will do. That prevents a pass.
+  // random name, nor the same change at another place if that will do. That prevents a pass.
   [[nodiscard]] bool lacks_kill(const Repair& repair) const;
 
  private:
   [[nodiscard]] bool stands_for(const FileChange& hit, const Repair& repair) const;
 
-  std::set<Repair> seen_, needed_, needed_at_own_pass_, hit_;
+  std::set<Repair> seen_, hit_;
+  std::map<Repair, KillPlace> needed_;
   NameUses names_;
 };
 

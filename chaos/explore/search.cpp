@@ -20,7 +20,7 @@ constexpr std::size_t kMostPlannedCells = kMostCells - 500;  // the rest is room
 constexpr char kNoVerdictReason[] =
     "this run has no verdict, so it may have failed: explore again with --fresh";
 constexpr char kRareCallRemedy[] =
-    "; if only a few starts make this call, `explore.untested_repairs` can waive it";
+    "; if only a few recoveries make this call, `explore.untested_repairs` can waive it";
 
 CellPlan doubt_of(const RunOutcome& outcome) {
   return {{gap_cell(outcome.folder,

@@ -36,6 +36,9 @@ std::string untried_sentence(const UntriedCall& call) {
     case Reason::FilesLeftOut:
       return "kills after a change to some files of " + call.step.via +
              ": it stores more files than a run compares, or some on a mount of its own";
+    case Reason::Late:
+      return kills_at(trigger_of(call.step)) +
+             ": it came late or repeatedly, or its file may have a random name";
     case Reason::NotIntercepted:
       break;
   }
@@ -48,6 +51,7 @@ std::string kills_after(const Repair& repair) {
   const std::string kills = kills_at({.point = repair.point, .occurrence = repair.occurrence});
   if (change.when == FileChange::When::Synced)
     return kills + " where that call syncs " + change.file;
+  if (change.when == FileChange::When::Starting) return kills + ", before the part is ready";
   const char* when = change.when == FileChange::When::Earlier  ? " that had earlier "
                      : change.when == FileChange::When::ByCall ? " where that call has "
                                                                : " that has ";
@@ -72,7 +76,8 @@ bool has_cell(const CellTrigger& at, const std::vector<Cell>& cells) {
 std::vector<UntriedCall> left_out(const RunLessons& lessons, const std::vector<Cell>& cells) {
   std::vector<UntriedCall> out = lessons.untried;
   std::erase_if(out, [&cells](const UntriedCall& call) {
-    if (call.reason != Reason::Seldom) return call.reason == Reason::LikeOperation;
+    if (call.reason != Reason::Seldom)
+      return call.reason == Reason::LikeOperation || call.reason == Reason::Late;
     return has_cell(trigger_of(call.step), cells);
   });
   return out;
@@ -99,6 +104,10 @@ void UntriedCalls::add(const RunLessons& lessons) {
     if (call.reason == Reason::LikeOperation &&
         std::ranges::count(like_operations_, call.step) == 0)
       like_operations_.push_back(call.step);
+    if (call.reason == Reason::Late && !has_cell(trigger_of(call.step), cells_)) {
+      parts_.insert(call.step.via);
+      late_.insert(untried_sentence(call));
+    }
   }
   early_hits_.insert(early_hits_.end(), lessons.early_hits.begin(), lessons.early_hits.end());
   repairs_.add(lessons.repairs);
@@ -130,11 +139,12 @@ std::vector<std::string> UntriedCalls::parts() const {
 std::vector<std::string> UntriedCalls::sentences() const {
   std::vector<Repair> missed = missed_repairs();
   std::ranges::stable_sort(missed, {}, [](const Repair& one) {
-    return std::pair(!one.change.is_newly_empty(), one.change.when == FileChange::When::Synced);
+    return std::pair(!one.change.is_newly_empty(), one.change.when >= FileChange::When::Synced);
   });
   std::vector<std::string> out;
   out.reserve(missed.size());
   for (const Repair& repair : missed) out.push_back(kills_after(repair) + ": " + kNeverKilled);
+  out.insert(out.end(), late_.begin(), late_.end());
   out = first_few(std::move(out));
   for (const Step& step : hit_only_when_ready())
     out.push_back(untried_sentence({Reason::LikeOperation, step}));

@@ -39,6 +39,7 @@ class UntriedCalls {
 
   const std::vector<Cell>& cells_;
   std::set<std::string> parts_;
+  std::set<std::string> late_;  // sentences
   std::vector<Step> like_operations_;
   std::vector<CellTrigger> early_hits_;
   AllRepairs repairs_;

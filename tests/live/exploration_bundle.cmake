@@ -9,6 +9,12 @@ tool_test(NAME "explore finds a crash in a repair that renames an empty file ove
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_replacing_repair)
 tool_test(NAME "explore finds a crash in a rare repair of a file that is never synced" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_rare_repair)
+tool_test(NAME "explore finds a crash in a rare repair after the part is ready" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_lazy_repair)
+tool_test(NAME "explore finds a crash in a repair that follows a usual sync" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_flawed_later_repair)
+tool_test(NAME "explore passes a signer whose late repair uses temporary files" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_tidy_later_repair)
 tool_test(NAME "explore passes a signer whose start uses temporary files" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_tidy_repair)
 tool_test(NAME "explore passes a signer whose repair survives a crash" TIMEOUT 250

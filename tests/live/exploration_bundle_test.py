@@ -269,7 +269,7 @@ class Explorations(unittest.TestCase):
 
     def test_a_later_release_is_not_called_a_forgery(self):
         forger = self.forger("correct")
-        forger.stated["version"] = 9
+        forger.stated["version"] = auditor.NEWEST_EXPLORATION_VERSION + 1
         (self.folder / "later.tar").write_bytes(forger.signed("pass"))
         for code, out in self.both("later.tar"):
             self.assertEqual((code, "later release" in out), (2, True), out)

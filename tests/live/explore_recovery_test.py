@@ -6,6 +6,7 @@ The repairing one makes the same sync at each start, but empties the file only a
 It truncates the file for that, or it renames an empty one over it. The shortening one never syncs
 the file: it keeps the first record, and then syncs a file with a random name. The tidy one
 removes old temporary files, and replaces the file by a new one that it has synced.
+A lazy one repairs at its first request, and a later one only after a usual sync in that request.
 """
 import json
 import sys
@@ -46,37 +47,54 @@ serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 
 REPAIRING_SIGNER = """
-import glob, hashlib, os, random, string, sys, tempfile, threading
+import glob, hashlib, os, random, signal, string, sys, tempfile, threading, time
 sys.path.insert(0, sys.argv[1])
 from json_server import serve
 from toy_schemes import SCHEMES
 os.chdir(os.path.dirname(__file__))
 counter, lock = os.open("counter", os.O_RDWR | os.O_APPEND | os.O_CREAT), threading.Lock()
-used, log = os.read(counter, 1 << 20), os.open("log", os.O_WRONLY | os.O_CREAT)
-is_torn, used = used.endswith(b"("), used.removesuffix(b"(")
-if sys.argv[3] == "replacing":
-    counter = os.open("new", os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_TRUNC)
-    os.write(counter, b"" if is_torn else used)
-    os.rename("new", "counter")
-elif sys.argv[3] == "tidy":
-    for name in glob.glob("tmp*"):
-        os.remove(name)
-    counter, name = tempfile.mkstemp(dir=".")
-    os.write(counter, used)
-    os.fsync(counter)
-    os.rename(name, "counter")
-elif sys.argv[3] == "shortening":
-    if is_torn:
-        os.ftruncate(counter, 2)
-        name = "".join(random.choices(string.ascii_lowercase, k=12))
-        os.fsync(os.open(name, os.O_WRONLY | os.O_CREAT))
-else:
-    if is_torn:
-        os.ftruncate(counter, 0 if sys.argv[3] == "emptying" else len(used))
-    os.fsync(counter)
-os.write(counter, used[os.fstat(counter).st_size:])
+log = os.open("log", os.O_WRONLY | os.O_CREAT)
+how, _, when = sys.argv[3].partition("-")
+is_torn, requests = os.read(counter, 1 << 20).endswith(b"("), 0
+def repair():
+    global counter
+    used = os.pread(counter, 1 << 20, 0).removesuffix(b"(")
+    if how == "replacing":
+        counter = os.open("new", os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_TRUNC)
+        os.write(counter, b"" if is_torn else used)
+        os.rename("new", "counter")
+    elif how == "tidy":
+        for name in glob.glob("tmp*"):
+            os.remove(name)
+        counter, name = tempfile.mkstemp(dir=".")
+        os.write(counter, used)
+        os.fsync(counter)
+        os.rename(name, "counter")
+    elif how == "shortening":
+        if is_torn:
+            os.ftruncate(counter, 2)
+            name = "".join(random.choices(string.ascii_lowercase, k=12))
+            os.fsync(os.open(name, os.O_WRONLY | os.O_CREAT))
+    else:
+        if is_torn:
+            os.ftruncate(counter, 0 if how == "emptying" else len(used))
+        os.fsync(counter)
+    os.write(counter, used[os.fstat(counter).st_size:])
+def stop(*_):
+    os.fsync(os.open("clean-stop", os.O_WRONLY | os.O_CREAT))
+    os._exit(0)
+signal.signal(signal.SIGTERM, stop)
+if not when:
+    repair()
 def sign(request):
+    global requests
     with lock:
+        requests += 1
+        if when and requests == 1:
+            time.sleep(0.3)  # the probe has passed by then
+            if when == "later":
+                os.fsync(log)
+            repair()
         os.write(counter, b"(")
         os.fsync(log)
         os.write(counter, b")")
@@ -102,6 +120,9 @@ class Recovery(unittest.TestCase):
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         return json.loads((folder / "out/explore.json").read_text())
 
+    def records(self):
+        return "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
+
     def test_flawed(self):
         finding, = self.explore("flawed", 1)["findings"]
         cell, = finding["cells"]
@@ -116,6 +137,13 @@ class Recovery(unittest.TestCase):
         finding, = self.explore("emptying", 1, REPAIRING_SIGNER)["findings"]
         cell, = finding["cells"]
         self.assertRegex(cell, KILL_IN_REPAIR)
+        self.assertTrue((self.folder / "clean-stop").exists())
+        self.assertNotIn("clean-stop", self.records(), "the end of a run is not a recovery")
+
+    def test_flawed_later_repair(self):
+        finding, = self.explore("emptying-later", 1, REPAIRING_SIGNER)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r"signer\.fsync\(log\).*/signer\.fsync\(counter\)")
 
     def test_replacing_repair(self):
         finding, = self.explore("replacing", 1, REPAIRING_SIGNER)["findings"]
@@ -127,18 +155,26 @@ class Recovery(unittest.TestCase):
         cell, = finding["cells"]
         self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
 
+    def test_lazy_repair(self):
+        finding, = self.explore("shortening-lazy", 1, REPAIRING_SIGNER)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
+
+    def test_tidy_later_repair(self):
+        stated = self.explore("tidy-later", 0, REPAIRING_SIGNER)
+        held = [cell["id"] for cell in stated["cells"] if cell["status"] == "held"]
+        self.assertRegex("\n".join(held), r" twice/signer/signer\.rename\(counter\)\.before")
+
     def test_sound_repair(self):
         stated = self.explore("trimming", 0, REPAIRING_SIGNER)
         self.assertEqual([what for what in stated["not_planned"] if "(counter)" in what], [])
-        records = "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
-        self.assertIn('"shortened"', records)
+        self.assertIn('"shortened"', self.records())
         held = [cell["id"] for cell in stated["cells"] if cell["status"] == "held"]
         self.assertRegex("\n".join(held), KILL_IN_REPAIR)
 
     def test_tidy_repair(self):
         self.explore("tidy", 0, REPAIRING_SIGNER)
-        records = "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
-        self.assertIn('"removed"', records)
+        self.assertIn('"removed"', self.records())
 
     def test_sound(self):
         stated = self.explore("sound", 0)

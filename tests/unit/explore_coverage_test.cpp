@@ -291,6 +291,13 @@ Service with_repairs(bool is_waived) {
   return Service((kPayouts + waiver).c_str());
 }
 
+// Each operation syncs /db.
+Service with_usual_sync(bool is_waived = false) {
+  Service service = with_repairs(is_waived);
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  return service;
+}
+
 constexpr char kHoldCell[] = "(chain)/hold-blocks";
 
 // A run that passed. Its cells take turns of 100 s, and the faults of each take 1 s.
@@ -677,9 +684,8 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   Planned planned{Service(GENERATE(as<const char*>{}, kPayouts, kSigners))};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  run.file_call(104, "api", "rename", "/data/log.1");  // after its recovery
-  CHECK(ids_in(run.follow_ups()) == kNoSentences);
   run.file_call(101, "api", "rename", "/data/journal-0017.2");
+  run.file_call(113, "api", "rename", "/data/log.1");  // long after its recovery
   const CellPlan plan = run.follow_ups();
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.*).";
   REQUIRE(ids_in(plan) == Sentences{id + "before", id + "after"});
@@ -725,7 +731,7 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
 }
 
 TEST_CASE("a recovery's own files are told from those of operations, whose filter matches them") {
-  Service service;
+  Service service = with_repairs(true);  // otherwise even a rare call gets a kill
   service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(data/*).before";
   Planned planned{service};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
@@ -960,6 +966,10 @@ TEST_CASE("a change is tried again at a further change, and after two faults unl
   planned.state.runs.back().cells.push_back(own.result.id);
   recover(2, 301, false);
   recover(3, 303, needs_two);
+  planned.state.runs.back().cells.push_back(at_index.result.id);
+  run.restart(4, "api", 401);
+  run.file_call(401, "api", "fsync", "/index");
+  run.restart(5, "api", 403, "SIGKILL", "api.fsync(index).before");
   const Sentences added = ids_in(run.follow_ups());
   if (!needs_two) {
     CHECK(lists(added, "db.claim.answer.before" + kill_at_db));
@@ -1159,6 +1169,8 @@ TEST_CASE("a kill at a sync that is known by its number meets a change only duri
   planned.state.cells.push_back(cell_of(run.follow_ups(), id));
   planned.state.runs.back().cells.push_back(id);
   run.restart(2, "api", 301);
+  planned.state.observation.steps.emplace_back(sync_of("api")).point = "api.rename(db).before";
+  run.file_call(301, "api", "rename", "/db");  // a usual call, so the start ends with the probe
   run.call_after(is_early ? 301 : 303, "fsync", "/tmpwxhrtb", {{"emptied", {"/log"}}});
   run.restart(3, "api", 305, "SIGKILL", "api.fsync.before");
   const auto is_gap = [](const Cell& one) { return one.rules.empty(); };
@@ -1253,7 +1265,7 @@ TEST_CASE("cells of a procedure that differ only in an earlier call can get diff
 }
 
 TEST_CASE("a part with more files than a run compares is named") {
-  Planned planned{Service()};
+  Planned planned{with_usual_sync()};
   const FollowedRun run(planned, {kKillAtPayment});
   const bool has_more = GENERATE(false, true);
   run.restart(0, "api", 101);
@@ -1508,8 +1520,8 @@ TEST_CASE("files whose names differ in a digit are different points, unless the 
         Sentences{id + "*).before", id + "*).after", id + "*).before #2", id + "*).after #2"});
 }
 
-TEST_CASE("a rename after the part is ready needs two recoveries, and none outside one") {
-  Planned planned{Service()};
+TEST_CASE("a waived part's rename after its start needs two recoveries, and none outside one") {
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
                                   "db.insert.answer.before/SIGKILL/sender"});
   for (std::int64_t rule = 0; rule < 3; ++rule) run.restart(rule, "api", 101 + 100 * rule);
@@ -1532,6 +1544,277 @@ TEST_CASE("a rename after the part is ready needs two recoveries, and none outsi
   CHECK(run.untried_recoveries() == kNoSentences);
   CHECK_FALSE(lists(planned.state.not_planned, once.not_planned.front()));
   CHECK(run.follow_ups().not_planned == kNoSentences);
+}
+
+TEST_CASE("an unusual call gets a kill for ten seconds after the part is ready, or is named") {
+  const bool is_waived = GENERATE(false, true);
+  Planned planned{with_usual_sync(is_waived)};
+  planned.state.version = GENERATE(kAllRepairsVersion, kLateRepairsVersion);
+  const std::int64_t at_s = GENERATE(103, 112, 113);  // the first is before an operation succeeded
+  CAPTURE(is_waived, planned.state.version, at_s);
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(103, "api", "fsync", "/db");
+  planned.add(run.follow_ups());
+  run.file_call(at_s, "api", "fsync", "/index");
+  const bool applies = !is_waived && planned.state.version == kLateRepairsVersion;
+  const bool gets_kill = applies && at_s < 113;
+  const Sentences kill{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before"};
+  CHECK(ids_in(run.follow_ups()) == (gets_kill ? kill : kNoSentences));
+  CHECK(run.false_claims().size() == (gets_kill ? 1U : 0U));
+  planned.add(run.follow_ups());
+  const bool is_named = at_s == (applies ? 113 : 103);
+  CHECK(std::ranges::any_of(run.finished().not_planned, [](const std::string& one) {
+          return one.starts_with("kills at api.fsync(index).before");
+        }) == is_named);
+  CHECK(run.untried_recoveries() == (is_named ? Sentences{"api"} : kNoSentences));
+}
+
+TEST_CASE("a start lasts until the first usual call, although the part was ready before") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(108, "api", "fsync", "/tmpqkzvxw");
+  run.file_call(109, "api", "fsync", "/db");
+  run.file_call(110, "api", "fsync", "/index");
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync";
+  CHECK(ids_in(run.follow_ups()) == Sentences{id + "(index).before", id + ".before"});
+}
+
+TEST_CASE("a kill in a later task does not stand for the same call of a rare start") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const auto recover = [&](std::int64_t rule, std::int64_t after_s) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.file_call(101 + 100 * rule + after_s, "api", "rename", "/index");
+  };
+  const std::string kill = "/SIGKILL twice/api/api.rename(index).before";
+  recover(0, 6);
+  const CellPlan of_task = run.follow_ups();
+  recover(1, 0);
+  CHECK(ids_in(run.follow_ups()).at(0) == "db.claim.answer.before" + kill);
+  planned.add(of_task);  // as if an earlier run had seen only the task
+  const std::int64_t after_s = GENERATE(2, 6);
+  recover(2, after_s);
+  run.restart(3, "api", 309, "SIGKILL", "api.rename(index).before");
+  CHECK(lists(ids_in(run.follow_ups()), "db.claim.answer.before" + kill) == (after_s == 6));
+}
+
+TEST_CASE("the calls of a later procedure are not taken for a repair") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  const std::string other = GENERATE("procedure", "SIGKILL");
+  run.restart(1, "store", 106, other.c_str());
+  run.file_call(107, "api", "rename", "/share");
+  CHECK(run.follow_ups().cells.size() == (other == "procedure" ? 0U : 2U));
+  CHECK(run.untried_recoveries() == kNoSentences);
+}
+
+TEST_CASE("of a timer's calls, only the first series gets kills") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(104, "api", "fsync", "/db");
+  for (const std::int64_t at_s : {105, 106, 108, 109})
+    run.file_call(at_s, "api", "fsync", "/index", "", "restart-call", at_s > 105 ? 1 : 0);
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before";
+  CHECK(ids_in(run.follow_ups()) == Sentences{id, id + " #2"});
+  planned.add(run.follow_ups());
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
+TEST_CASE("a change after the part is ready prevents a pass until a kill meets it") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
+  const std::int64_t after_s = GENERATE(2, 9);
+  const bool is_met = GENERATE(false, true);
+  CAPTURE(change, after_s, is_met);
+  run.restart(0, "api", 101);
+  run.call_after(101 + after_s, "fsync", "/db", {{change, {"/log"}}});
+  run.call_after(111, "fsync", "/db", {{change, {"/log"}}, {"repeats", 1}});  // no longer new
+  REQUIRE(ids_in(run.follow_ups()) ==
+          Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before"});
+  planned.add(run.follow_ups());
+  run.restart(1, "api", 201);
+  run.call_after(201 + after_s, "fsync", "/db",
+                 {{change, is_met ? Sentences{"/log"} : kNoSentences}});
+  run.restart(2, "api", 203 + after_s, "SIGKILL", "api.fsync(db).before");
+  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == !is_met);
+}
+
+TEST_CASE("only what a replica may have overwritten is met by a kill at another call") {
+  Service service = with_usual_sync();
+  service.seen.steps.push_back(sync_of("store"));
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string change = GENERATE("shortened", "overwritten");
+  const bool is_late = GENERATE(false, true), is_shared = GENERATE(false, true);
+  const bool is_older = GENERATE(false, true) && !is_late;
+  if (is_older) planned.state.version = kAllRepairsVersion;
+  CAPTURE(change, is_late, is_shared, is_older);
+  run.file_call(50, "api", "fsync", "/shared");
+  run.file_call(50, "store", "fsync", is_shared ? "/shared" : "/other/shared");
+  run.restart(0, "api", 101);
+  run.call_after(101, "rename", "/index", json::object());
+  planned.add(run.follow_ups());
+  run.call_after(is_late ? 103 : 102, "fsync", "/db", {{change, {"/shared"}}});
+  planned.add(run.follow_ups());
+  run.restart(1, "api", 201);
+  run.call_after(201, "rename", "/index", {{change, {"/shared"}}});
+  run.restart(2, "api", 203, "SIGKILL", "api.rename(index).before");
+  const std::string gap =
+      "(missing)/kills at api.fsync(db).before in a recovery that has " + change + " shared";
+  CHECK(lists(ids_in({run.finished().cells, {}}), gap) ==
+        !(is_shared && !is_older && change == "overwritten"));
+}
+
+TEST_CASE("the strictest run decides where a kill must meet a change") {
+  const Repair seen{"api", "api.fsync(db).before", 2, {.file = "log"}};
+  Repair hit = seen;
+  hit.occurrence = 1;
+  const KillPlace first = GENERATE(KillPlace::OwnPass, KillPlace::AnyPass);
+  const KillPlace second = GENERATE(KillPlace::OwnPass, KillPlace::AnyPass);
+  AllRepairs all;
+  for (const KillPlace place : {first, second})
+    all.add({{{seen, {{}, seen.change, place}}}, {hit}, {}});
+  CHECK(all.lacks_kill(seen) == (first == KillPlace::OwnPass || second == KillPlace::OwnPass));
+}
+
+TEST_CASE("a late sync of a temporary file is tested at its rename, unless it finds damage") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string change = GENERATE("removed", "shortened");
+  const std::string file = GENERATE("tmpwxhrtb", "db");
+  const std::int64_t renamed_s = GENERATE(106, 107);
+  CAPTURE(change, file, renamed_s);
+  run.restart(0, "api", 101);
+  for (const int repeats : {0, 1})
+    run.file_call(104, "api", "fsync", "/db", "", "restart-call", repeats);
+  run.call_after(105, "fsync", "/tmpqkzvxw", {{change, {"/" + file}}});
+  run.file_call(renamed_s, "api", "rename", "/index", "/tmpqkzvxw");
+  const CellPlan plan = run.follow_ups();
+  const bool is_spared = change == "removed" && file != "db" && renamed_s == 106;
+  CHECK(plan.cells.size() == (is_spared ? 2U : 3U));
+  planned.add(plan);
+  const std::string call = is_spared ? "rename(index)" : "fsync(tmpqkzvxw)";
+  CHECK(lists(
+      ids_in({run.finished().cells, {}}),
+      "(missing)/kills at api." + call + ".before in a recovery that has " + change + " " + file));
+}
+
+TEST_CASE("a late sync of a random name needs no cell once a kill has hit it") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string signal = GENERATE("SIGKILL", "SIGSTOP");
+  run.restart(0, "api", 101);
+  run.file_call(104, "api", "fsync", "/db");
+  run.file_call(105, "api", "fsync", "/data/tmpqkzvxw");
+  run.restart(1, "api", 107, signal.c_str(), "api.fsync(data/*).before");
+  CHECK(run.follow_ups().cells.size() == (signal == "SIGKILL" ? 0U : 1U));
+}
+
+TEST_CASE("a lasting name is unusual beside the random names of operations") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = GENERATE(
+      "api.fsync(data/*).before", "api.fsync(data/*.json).before", "api.fsync(*.json).before");
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    for (const char* path : {"/data/tmp12345.json", "/data/index.json"})
+      run.file_call(105 + 100 * rule, "api", "fsync", path);
+  }
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index.json).before"});
+  planned.add(run.follow_ups());
+  CHECK(run.untried_recoveries() == kNoSentences);
+  run.file_call(250, "api", "fsync", "/data/index.json", "", "restart-call", 1);
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
+TEST_CASE("each file has its own series of late calls, and a repeated change there is named") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(104, "api", "fsync", "/db");
+  run.call_after(105, "fsync", "/shard.1", {{"overwritten", {"/log"}}});
+  run.call_after(108, "fsync", "/shard.2", {{"overwritten", {"/log"}}});
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(shard.*).before";
+  REQUIRE(ids_in(run.follow_ups()) == Sentences{id, id + " #2"});
+  planned.add(run.follow_ups());
+  run.restart(1, "api", 201);
+  run.file_call(204, "api", "fsync", "/db");
+  run.call_after(205, "fsync", "/shard.3", {{"overwritten", {"/log"}}});
+  run.restart(2, "api", 207, "SIGKILL", "api.fsync(shard.*).before");
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
+TEST_CASE("a part whose calls were cut off before a late repair could show is named") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::int64_t at_s = GENERATE(112, 113);
+  run.restart(0, "api", 101);
+  run.file_call(at_s, "api", "fsync", "/db", "", "restart-limit");
+  CHECK(run.untried_recoveries() == (at_s == 112 ? Sentences{"api"} : kNoSentences));
+}
+
+TEST_CASE("the reuse of a temporary file that a kill has left is not a late repair") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string change = GENERATE("overwritten", "shortened", "emptied");
+  const std::string how = GENERATE("reused", "not renamed", "replaced", "synced twice", "early");
+  CAPTURE(change, how);
+  const std::int64_t at_s = how == "early" ? 102 : 105;
+  run.restart(0, "api", 101);
+  run.file_call(at_s, "api", "fsync", "/db");
+  run.call_after(at_s, "fsync", "/index.tmp", {{change, {"/index.tmp"}}});
+  run.file_call(at_s, "api", "rename", "/index", how == "not renamed" ? "/other" : "/index.tmp");
+  run.call_after(at_s, "fsync", "/folder", {{"removed", {"/index.tmp"}}});
+  if (how == "replaced") run.file_call(150, "api", "rename", "/index.tmp", "/new");
+  for (int i = 0; i < 2 && how == "synced twice"; ++i)
+    run.file_call(150, "api", "fsync", "/index.tmp");
+  planned.add(run.follow_ups());
+  const auto lacks = [&run](const std::string& kind) {
+    return std::ranges::any_of(run.finished().cells, [&kind](const Cell& cell) {
+      return prevents_a_pass(cell) && cell.result.id.ends_with("has " + kind + " index.tmp");
+    });
+  };
+  CHECK(lacks(change) == (how != "reused" || change == "emptied"));
+  CHECK(lacks("removed") == (how != "reused"));
+}
+
+TEST_CASE("a kill at the sync of a reused temporary file leaves no gap, whatever its point") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const bool is_at_sync = GENERATE(false, true);
+  run.restart(0, "api", 101);
+  run.file_call(105, "api", "fsync", "/index.tmp");
+  run.restart(1, "api", 201);
+  run.call_after(205, "fsync", "/index.tmp", {{"shortened", {"/index.tmp"}}});
+  run.restart(2, "api", 207, "SIGKILL", is_at_sync ? "api.fsync.before" : "");
+  planned.add(run.follow_ups());
+  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == !is_at_sync);
+}
+
+TEST_CASE("a kill meets the earlier changes of a start that lasts beyond the probe") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const auto recover = [&](std::int64_t rule) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.call_after(105 + 100 * rule, "fsync", "/index", {{"removed", {"/backup"}}});
+    run.call_after(105 + 100 * rule, "fsync", "/db", {{"overwritten", {"/db"}}});
+  };
+  recover(0);
+  recover(1);
+  planned.add(run.follow_ups());
+  const std::string gap =
+      "(missing)/kills at api.fsync(db).before in a recovery that had earlier removed backup";
+  CHECK(lists(ids_in({run.finished().cells, {}}), gap));
+  recover(2);
+  run.restart(3, "api", 307, "SIGKILL", "api.fsync(db).before");
+  CHECK_FALSE(lists(ids_in({run.finished().cells, {}}), gap));
 }
 
 TEST_CASE("the end of a pause is not a restart, and a new build has cells of its own") {

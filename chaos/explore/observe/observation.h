@@ -32,6 +32,8 @@ inline constexpr std::uint64_t kAllRecoveryCallsVersion = 6;
 inline constexpr std::uint64_t kLaterPassesVersion = 7;
 // The first in which a rare call or any change of a start needs a kill or a waiver.
 inline constexpr std::uint64_t kAllRepairsVersion = 8;
+// The first in which that also holds for a repair after the part is ready.
+inline constexpr std::uint64_t kLateRepairsVersion = 9;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 

@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/recovery_calls.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <optional>
@@ -12,7 +13,6 @@
 #include "chaos/base/power/named_call.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
-#include "chaos/fault/fault_kind.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
@@ -23,32 +23,35 @@ constexpr std::uint64_t kMostPasses = std::numeric_limits<std::uint32_t>::max();
 // Of one point and occurrence, in one run.
 struct Sightings {
   ProvokedStep provoked;
-  std::set<std::size_t> early_rules;  // those of `provoked` whose part was not ready yet
-  std::size_t before_ready = 0;
+  std::set<std::size_t> early_rules;       // those of `provoked` whose part was still starting
+  std::set<std::size_t> recovering_rules;  // likewise, still recovering
+  std::size_t in_start = 0;
   bool after_recovery = false, is_usual = false;
   bool only_repeats = true;       // no recovery used a file for the first time at this pass
   bool is_of_operations = false;  // every operation passes this point, so any pass can be reached
   std::map<FileChange, std::set<std::size_t>> rules_by_change;  // among those of `provoked`
-  std::set<FileChange> needed_changes;                          // see CallAfterChange::needs_kill
+  std::set<FileChange> needed_changes;                          // those of a start that need a kill
   bool needs_kill = false;                                      // however rare it is
+  std::set<FileChange> late_changes;  // those after the start that need a kill
+  bool is_too_late = false;           // see UntriedCall::Reason::Late
 };
 
-// Another thread's call can be recorded after the one that was held for the fault. A call that is
-// known only by its number may be an operation's once the part is ready.
+FileChange before_ready() {
+  return {.file = "", .when = FileChange::When::Starting};
+}
+
+// A call that is known only by its number may be an operation's after the start.
 std::set<FileChange> changes_met_by(const record::FaultLine& fault, const ProcessCalls& process) {
   const auto point = experiment::parse_call_point(fault.point);
-  if (!point) return {};
-  for (auto one = process.calls.rbegin(); one != process.calls.rend(); ++one) {
-    if (one->at_us > fault.reached_us.value_or(fault.sent_us) || one->call.name != point->call ||
-        !one->call.matches(point->filter))
-      continue;
-    if (!point->filter.empty()) return one->changes;
-    if (process.is_ready_at(one->at_us)) return {};
-    std::set<FileChange> out = one->changes;
-    out.insert(synced_file(one->call));
-    return out;
-  }
-  return {};
+  const RestartedCall* one = process.call_at_next_fault();
+  if (!point || one == nullptr) return {};
+  if (point->filter.empty() && process.has_started_at(one->at_us)) return {};
+  std::set<FileChange> out = one->changes;
+  if (point->filter.empty()) out.insert(synced_file(one->call));
+  // A start's last calls can race with the probe.
+  if (follows_closely(process.restart.ready_us.value_or(one->at_us), one->at_us))
+    out.insert(before_ready());
+  return out;
 }
 
 void count_names(const std::string& part, const ProcessCalls& process,
@@ -90,7 +93,7 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
   for (const ProcessCalls& process : processes) {
     std::map<std::string, std::set<std::string>> in_this;
     for (const RestartedCall& one : process.calls) {
-      if (process.recovers_at(one.at_us))
+      if (process.may_repair_at(one.at_us))
         in_this[wide_filter(one.call)].insert(own_filter(one.call));
     }
     for (const auto& [wide, own] : in_this) {
@@ -113,7 +116,7 @@ class Filters {
     if (!names_folders) return;
     for (const ProcessCalls& process : processes) {
       for (const RestartedCall& one : process.calls) {
-        if (process.recovers_at(one.at_us))
+        if (process.may_repair_at(one.at_us))
           folders_[by_name(one.call)][with_folder(one.call)].insert(&process);
       }
     }
@@ -184,7 +187,7 @@ bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   if (seen.is_of_operations && recoveries > 0) return true;
   if (seen.needs_kill) return true;
   if (seen.only_repeats && (recoveries < 2 || 2 * recoveries <= crashes)) return false;
-  if (seen.before_ready >= (syncs || may_change ? 2U : 1U)) return true;
+  if (seen.in_start >= (syncs || may_change ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
 
@@ -197,32 +200,93 @@ void add_sides(ProvokedStep one, std::vector<ProvokedStep>& out) {
   out.push_back(std::move(one));
 }
 
-void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out) {
+std::optional<KillPlace> needed_kill(const Sightings& seen, const FileChange& change,
+                                     const std::set<std::string>& shared) {
+  if (seen.needed_changes.contains(change)) {
+    // Beside an emptied file, no change is excused.
+    if (!seen.is_usual || std::ranges::any_of(seen.needed_changes, &FileChange::is_newly_empty))
+      return KillPlace::OwnPass;
+    // Whether an operation's call comes before the part is ready is a race, so no cell may be able
+    // to meet the earlier changes there.
+    if (change.when == FileChange::When::Earlier) return std::nullopt;
+  } else if (!seen.late_changes.contains(change)) {
+    return std::nullopt;
+  }
+  const bool may_be_replicas = seen.is_usual && change.kind == FileChange::Kind::Overwritten &&
+                               change.when == FileChange::When::Just &&
+                               shared.contains(change.file);
+  return may_be_replicas ? KillPlace::AnyCall : KillPlace::AnyPass;
+}
+
+void add_sighted(const Sightings& seen, std::size_t crashes, const std::set<std::string>& shared,
+                 RecoveryCalls& out) {
   const Step& step = seen.provoked.step;
-  if (seen.is_usual && seen.before_ready > 0) {
+  if (seen.is_usual && seen.in_start > 0) {
     const std::size_t known = out.steps.size();
     add_sides({step, seen.early_rules}, out.steps);
     for (const ProvokedStep& side : std::span(out.steps).subspan(known))
       out.untried.push_back({UntriedCall::Reason::LikeOperation, side.step});
   } else if (belongs_to_recovery(seen, crashes)) {
-    add_sides(seen.provoked, out.steps);
+    // After the recovery, the same call may belong to a harmless task.
+    add_sides({step, seen.recovering_rules.empty() ? seen.provoked.rules : seen.recovering_rules},
+              out.steps);
   } else if (!seen.provoked.rules.empty()) {
     out.untried.push_back({UntriedCall::Reason::Seldom, step});
+  } else if (seen.is_too_late) {
+    out.untried.push_back({UntriedCall::Reason::Late, step});
   }
-  // Beside an emptied file, no change is excused.
-  const bool at_any_pass =
-      seen.is_usual && std::ranges::none_of(seen.needed_changes, &FileChange::is_newly_empty);
   for (const auto& [change, rules] : seen.rules_by_change) {
     std::vector<ProvokedStep> sides;
     add_sides({step, rules}, sides);
     if (change.when == FileChange::When::ByCall) sides.erase(sides.begin());
-    // Whether an operation's call comes before the part is ready is a race, so no cell may be able
-    // to meet the earlier changes there.
-    const bool is_race = at_any_pass && change.when == FileChange::When::Earlier;
-    const bool needs_kill = seen.needed_changes.contains(change) && !is_race;
     for (ProvokedStep& side : sides)
-      out.after_changes.push_back({std::move(side), change, needs_kill, at_any_pass});
+      out.after_changes.push_back({std::move(side), change, needed_kill(seen, change, shared)});
   }
+}
+
+// The filter for the random names of operations, `usual`, also matches their lasting neighbours.
+bool is_unusual_call(const power::NamedCall& call, const std::optional<std::string>& usual,
+                     const Filters& filters) {
+  const auto is_random = [](const std::filesystem::path& filter) {
+    return filter.filename().string().starts_with('*');
+  };
+  return !usual || (is_random(*usual) && filters.is_lasting(call) && !is_random(filters.of(call)));
+}
+
+// Why a call may belong to a repair, even if its part is ready.
+struct RepairSigns {
+  bool is_unusual = false;
+  std::set<FileChange> new_changes;
+
+  [[nodiscard]] bool any() const { return is_unusual || !new_changes.empty(); }
+};
+
+// For each of its calls. Operations and timers repeat themselves, so a change counts once, and so
+// does a series of unusual calls after the recovery. An emptied file counts once for each point.
+std::vector<RepairSigns> repair_signs(const ProcessCalls& process, const Filters& filters,
+                                      const Observation& observation) {
+  std::vector<RepairSigns> out;
+  std::map<std::string, std::int64_t> last_us;  // of the first series at each point
+  std::set<std::pair<std::string, FileChange>> made;
+  for (const RestartedCall& one : process.calls) {
+    RepairSigns& signs = out.emplace_back();
+    if (one.fails || !process.may_repair_at(one.at_us)) continue;
+    const std::optional<std::string> usual = usual_filter(
+        {&observation.steps, &observation.background}, process.restart.victim, one.call);
+    signs.is_unusual = is_unusual_call(one.call, usual, filters);
+    const std::string point =
+        one.call.name + " " + (usual && !signs.is_unusual ? *usual : synced_file(one.call).file);
+    for (const FileChange& change : one.changes) {
+      if (change.when != FileChange::When::Earlier && !one.of_leftovers.contains(change) &&
+          made.emplace(change.is_newly_empty() ? point : "", change).second)
+        signs.new_changes.insert(change);
+    }
+    if (!signs.is_unusual || process.recovers_at(one.at_us)) continue;
+    std::int64_t& previous_us = last_us.emplace(point, one.at_us).first->second;
+    signs.is_unusual = follows_closely(previous_us, one.at_us);
+    if (signs.is_unusual) previous_us = one.at_us;
+  }
+  return out;
 }
 
 // Collects the calls of all recoveries of one part, by point and occurrence.
@@ -234,14 +298,20 @@ class PartSightings {
         observation_(observation),
         version_(version),
         tests_whole_start_(version >= kAllRepairsVersion && !is_waived),
+        tests_late_repairs_(version >= kLateRepairsVersion && !is_waived),
         filters_(processes, version >= kAllRecoveryCallsVersion) {}
 
   void add(const ProcessCalls& process) {
+    std::vector<RepairSigns> signs = tests_late_repairs_
+                                         ? repair_signs(process, filters_, observation_)
+                                         : std::vector<RepairSigns>(process.calls.size());
     std::map<std::pair<std::string, bool>, std::uint64_t> passes;  // by point, and if it is usual
     for (std::size_t i = 0; i < process.calls.size(); ++i) {
       const RestartedCall& one = process.calls[i];
       if (one.fails) continue;
-      const bool is_early = process.is_early(one.at_us);
+      spare_temporary_sync(process, i, signs);
+      const bool counts = process.recovers_at(one.at_us) || signs[i].any();
+      const bool is_early = counts && process.is_early(one.at_us);
       const bool is_repeat = one.repeats > 0;
       if (is_repeat && version_ < kLaterPassesVersion) {
         if (is_early) leave_out(one, filters_.of(one.call));
@@ -258,21 +328,26 @@ class PartSightings {
       const bool is_listed = !is_limited || pass <= listed_passes();
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
-        if (tests_whole_start_ && is_early && filter.empty()) {
-          seen.rules_by_change[synced_file(one.call)].insert(process.restart.rule);
-          seen.needed_changes.insert(synced_file(one.call));
-        }
+        if (is_early)
+          add_start_call(process.restart.rule, one, filter, seen);
+        else if (signs[i].any() && step.occurrence <= listed_passes())
+          add_late_call(process.restart.rule, one, signs[i], seen);
+        else if (signs[i].any() || (one.at_us <= process.undisturbed_us &&
+                                    is_unusual_call(one.call, usual, filters_)))
+          seen.is_too_late = true;
+        if (signs[i].is_unusual && one.at_us <= process.restart.ready_us.value_or(0))
+          seen.rules_by_change[before_ready()].insert(process.restart.rule);
         seen.is_usual = seen.is_usual || usual;
         seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call, filter);
       }
-      if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) &&
-          process.recovers_at(one.at_us))
+      if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) && counts)
         leave_out(one, filter);
+      if (one.is_beyond_limit && process.may_repair_at(one.at_us)) leave_out(one, filter);
     }
   }
 
-  void add_to(RecoveryCalls& out, std::size_t crashes) const {
-    for (const auto& [trigger, seen] : all_) add_sighted(seen, crashes, out);
+  void add_to(RecoveryCalls& out, std::size_t crashes, const std::set<std::string>& shared) const {
+    for (const auto& [trigger, seen] : all_) add_sighted(seen, crashes, shared, out);
     for (const auto& [point, step] : left_out_)
       out.untried.push_back({UntriedCall::Reason::Repeated, step});
   }
@@ -280,6 +355,24 @@ class PartSightings {
  private:
   [[nodiscard]] std::uint64_t listed_passes() const {
     return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
+  }
+
+  // A sync after the start cannot be found by its number, and its file may have a random name. It
+  // needs no cell if a kill has just hit it, or if one before its rename leaves the same files.
+  void spare_temporary_sync(const ProcessCalls& process, std::size_t i,
+                            std::vector<RepairSigns>& signs) const {
+    const RestartedCall& one = process.calls[i];
+    if (!signs[i].is_unusual || one.call.name != "fsync" || process.is_early(one.at_us) ||
+        filters_.is_lasting(one.call))
+      return;
+    if (!process.is_killed_at(one)) {
+      const std::optional<std::size_t> rename = process.rename_after(i);
+      if (!rename || !signs[*rename].is_unusual ||
+          !std::ranges::includes(process.calls[*rename].changes, signs[i].new_changes))
+        return;
+      signs[*rename].new_changes.merge(signs[i].new_changes);
+    }
+    signs[i] = {};
   }
 
   // A name that only one recovery has used may be random. A sync that needs a kill all the same is
@@ -292,7 +385,7 @@ class PartSightings {
     const bool finds_empty_file = std::ranges::any_of(one.changes, [](const FileChange& change) {
       return change.kind == FileChange::Kind::Emptied && change.when == FileChange::When::Just;
     });
-    if (!is_early) return filters_.of(one.call);
+    if (!is_early) return tests_late_repairs_ ? wide_filter(one.call) : filters_.of(one.call);
     if (one.call.name == "fsync" && (tests_whole_start_ || finds_empty_file)) return "";
     return tests_whole_start_ ? wide_filter(one.call) : filters_.of(one.call);
   }
@@ -309,20 +402,38 @@ class PartSightings {
     seen.only_repeats = seen.only_repeats && one.repeats > 0;
     if (process.recovers_at(one.at_us)) {
       seen.provoked.rules.insert(process.restart.rule);
+      seen.recovering_rules.insert(process.restart.rule);
       for (const FileChange& change : one.changes)
         seen.rules_by_change[change].insert(process.restart.rule);
     } else {
       seen.after_recovery = true;
     }
-    if (process.is_early(one.at_us)) {
-      seen.early_rules.insert(process.restart.rule);
-      for (const FileChange& change : one.changes) {
-        if (tests_whole_start_ || change.is_newly_empty()) seen.needed_changes.insert(change);
-      }
-      seen.needs_kill = tests_whole_start_ || !seen.needed_changes.empty();
-      ++seen.before_ready;
-    }
     return seen;
+  }
+
+  void add_start_call(std::size_t rule, const RestartedCall& one, const std::string& filter,
+                      Sightings& seen) const {
+    std::set<FileChange> changes = one.changes;
+    if (tests_whole_start_ && filter.empty()) changes.insert(synced_file(one.call));
+    for (const FileChange& change : changes) {
+      if (one.of_leftovers.contains(change)) continue;
+      seen.rules_by_change[change].insert(rule);
+      if (tests_whole_start_ || change.is_newly_empty()) seen.needed_changes.insert(change);
+    }
+    seen.provoked.rules.insert(rule);
+    seen.early_rules.insert(rule);
+    seen.needs_kill = tests_whole_start_ || !seen.needed_changes.empty();
+    ++seen.in_start;
+  }
+
+  static void add_late_call(std::size_t rule, const RestartedCall& one, const RepairSigns& signs,
+                            Sightings& seen) {
+    for (const FileChange& change : one.changes) {
+      if (!one.of_leftovers.contains(change)) seen.rules_by_change[change].insert(rule);
+    }
+    seen.late_changes.insert(signs.new_changes.begin(), signs.new_changes.end());
+    seen.provoked.rules.insert(rule);
+    seen.needs_kill = true;
   }
 
   void leave_out(const RestartedCall& one, const std::string& filter) {
@@ -334,15 +445,17 @@ class PartSightings {
   const Observation& observation_;
   const std::uint64_t version_;
   const bool tests_whole_start_;  // a rare call may be a repair of a file that is not compared
+  const bool tests_late_repairs_;
   const Filters filters_;
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all_;
   std::map<std::string, Step> left_out_;  // by point: those with passes that are not in `all_`
 };
 
-Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& observation, bool is_waived,
-                    std::uint64_t version, RecoveryCalls& out) {
-  const std::vector<ProcessCalls> processes = restarted_processes(part, recorded, faults);
+Status add_calls_of(const std::string& part, const CallsByPart& recorded, const RunFaults& faults,
+                    const Observation& observation, bool is_waived, std::uint64_t version,
+                    RecoveryCalls& out) {
+  const std::vector<ProcessCalls> processes = restarted_processes(
+      part, recorded.at(part), faults, observation, version >= kLateRepairsVersion && !is_waived);
   for (const ProcessCalls& process : processes) {
     if (const record::FaultLine* next = process.next) {
       if (next->sent_us <= process.restart.ready_us.value_or(next->sent_us))
@@ -362,10 +475,11 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
                        "(docs/reference/limits.md), so later ones are untested"};
     sightings.add(process);
   }
-  const auto crashes = std::ranges::count_if(processes, [](const ProcessCalls& one) {
-    return fault::find_fault(one.restart.signal)->effect == fault::FaultEffect::Kills;
-  });
-  sightings.add_to(out, static_cast<std::size_t>(crashes));
+  const auto crashes = std::ranges::count_if(
+      processes, [](const ProcessCalls& one) { return is_crash(one.restart); });
+  sightings.add_to(
+      out, static_cast<std::size_t>(crashes),
+      version >= kLateRepairsVersion ? shared_files(part, recorded) : std::set<std::string>());
   return {};
 }
 
@@ -393,12 +507,16 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
   if (!faults) return faults.error();
   const auto missed = read_not_intercepted(run_dir, observation, parts);
   if (!missed) return missed.error();
+  CallsByPart recorded;
   for (const std::string& part : parts) {
-    const Result<std::vector<RestartedCall>> recorded = read_restarted_calls(run_dir, part);
-    if (!recorded) return recorded.error();
+    Result<std::vector<RestartedCall>> calls = read_restarted_calls(run_dir, part);
+    if (!calls) return calls.error();
+    recorded[part] = std::move(calls).value();
+  }
+  for (const std::string& part : parts) {
     const bool is_waived = std::ranges::count(waived, part) > 0;
     const Status added =
-        add_calls_of(part, *recorded, *faults, observation, is_waived, version, out);
+        add_calls_of(part, recorded, *faults, observation, is_waived, version, out);
     if (!added) return added.error();
     const auto name_part = [&](UntriedCall::Reason reason) {
       out.untried.emplace_back().reason = reason;
@@ -406,7 +524,7 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
     };
     if (version < kLaterPassesVersion && std::ranges::count(*missed, part) > 0)
       name_part(UntriedCall::Reason::NotIntercepted);
-    if (std::ranges::any_of(*recorded, &RestartedCall::files_left_out))
+    if (std::ranges::any_of(recorded.at(part), &RestartedCall::files_left_out))
       name_part(UntriedCall::Reason::FilesLeftOut);
   }
   return out;

@@ -1,5 +1,6 @@
 // The syncs and renames that a part made while it recovered: from its restart until an operation
-// had succeeded again. A crash there can damage what the first crash left intact.
+// had succeeded again, and the unusual ones for some seconds more. A crash there can damage what
+// the first crash left intact.
 //
 // Invariant: each call is a step or is listed as untried. `verify` reads them again, so this is
 // part of the format.
@@ -7,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -25,28 +27,36 @@ struct UntriedCall {
   // one of theirs instead, so it counts as tried only by one of `early_rules`.
   // NotIntercepted: only before kLaterPassesVersion.
   // FilesLeftOut: a change to one of the part's files may have gone unseen.
+  // Late: it may be a repair, but came long after the restart or after many like it, or its file
+  // may have a random name.
   enum class Reason : std::uint8_t {
     Seldom,
     Repeated,
     NotIntercepted,
     LikeOperation,
-    FilesLeftOut
+    FilesLeftOut,
+    Late
   };
   Reason reason = Reason::Seldom;
   Step step;  // its `via` is the part; with NotIntercepted and FilesLeftOut, that is all
 };
 
-// The first call after a change, or after a further one before the part is ready. A crash there
+// Where a kill must meet a change, the strictest first.
+enum class KillPlace : std::uint8_t {
+  OwnPass,
+  // Of its point. Operations pass that too, or run beside it, so the number of a pass depends on
+  // the work that was waiting.
+  AnyPass,
+  // Of its part. An operation's call also finds what a replica has overwritten in a shared file.
+  AnyCall
+};
+
+// The first call after a change, or after a further one during the start. A crash there
 // leaves other files than one at the same call of a recovery without that change.
 struct CallAfterChange {
   ProvokedStep call;
   FileChange change;
-  // A pass needs a kill that meets it, because a start has made it. Once the part is ready, an
-  // operation or a timer may have made it instead.
-  bool needs_kill = false;
-  // A kill at any pass of its point will do. Operations pass that point too, so the number of a
-  // pass depends on the work that was waiting.
-  bool at_any_pass = false;
+  std::optional<KillPlace> needed_kill;  // nothing if a pass needs none
 };
 
 // How many restarted processes have used a name. A temporary file has a random one, so one process
@@ -70,8 +80,8 @@ struct RecoveryCalls {
 };
 
 // Of these parts, as this version of explore.json reads them. An error if a recovery made more
-// calls than the run has recorded. Each call and change of a start needs a kill, but of the
-// `waived` parts only a call that recurs and a file that is newly empty.
+// calls than the run has recorded. Each unusual call and each change needs a kill, but of the
+// `waived` parts only a call that recurs and a file that is newly empty before the part is ready.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                                         const Observation& observation,
                                                         const std::vector<std::string>& parts,

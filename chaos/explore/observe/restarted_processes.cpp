@@ -2,6 +2,8 @@
 #include "chaos/explore/observe/restarted_processes.h"
 
 #include <array>
+#include <limits>
+#include <map>
 #include <utility>
 
 #include "chaos/base/files/record_file.h"
@@ -12,6 +14,16 @@
 
 namespace roulette::chaos::explore {
 namespace {
+
+// After a part is ready. A cell waits at least 12 s for its point at its last attempt.
+constexpr std::int64_t kRepairWatchUs = 10'000'000;
+constexpr std::int64_t kRepairPauseUs = 1'000'000;
+constexpr std::int64_t kNeverUs = std::numeric_limits<std::int64_t>::max();
+
+// A bundle can state any time.
+std::int64_t time_after(std::int64_t at_us, std::int64_t span_us) {
+  return std::min(at_us, kNeverUs - span_us) + span_us;
+}
 
 template <class Take>
 Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
@@ -84,20 +96,147 @@ std::vector<RestartedCall> calls_after(const record::FaultLine& restart,
   return calls;
 }
 
+// Neither a probe nor a successful operation shows that a part has made its repairs: it may listen
+// first, or a replica may have done the work. So its start lasts until it makes a usual call.
+void watch_late_repairs(ProcessCalls& process, const RunFaults& faults,
+                        const Observation& observation) {
+  const record::FaultLine& restart = process.restart;
+  const auto procedure = std::ranges::find_if(faults, [&restart](const record::FaultLine& one) {
+    const fault::FaultKind* kind = fault::find_fault(one.signal);
+    return one.sent_us > restart.sent_us && kind != nullptr && kind->is_activity;
+  });
+  process.undisturbed_us = procedure == faults.end() ? kNeverUs : procedure->sent_us;
+  const std::int64_t ready_us = restart.ready_us.value_or(kNeverUs);
+  process.started_us = ready_us;
+  process.watched_us = std::min(time_after(ready_us, kRepairWatchUs), process.undisturbed_us);
+  for (const RestartedCall& one : process.calls) {
+    if (!process.may_repair_at(one.at_us) ||
+        usual_filter({&observation.steps, &observation.background}, restart.victim, one.call))
+      return;
+    process.started_us = std::max(ready_us, one.at_us);
+  }
+}
+
+// The paths that are not temporary: a rename has replaced them, or they were synced twice.
+std::set<std::string> paths_in_use(const std::vector<ProcessCalls>& processes) {
+  std::set<std::string> out;
+  for (const ProcessCalls& process : processes) {
+    std::set<std::string> synced;  // since their last rename
+    for (const RestartedCall& one : process.calls) {
+      const std::vector<std::string>& paths = one.call.paths;
+      if (one.fails || paths.empty()) continue;
+      if (paths.size() > 1) synced.erase(paths.front());
+      if (paths.size() > 1 || !synced.insert(paths.back()).second) out.insert(paths.back());
+    }
+  }
+  return out;
+}
+
+// A kill can leave the temporary file of an atomic replacement behind. The next replacement
+// rewrites, syncs and renames it, which leaves the same files as if it had not been there. If a
+// kill at the sync prevents that rename, it has tested the rewrite itself.
+void mark_leftovers(ProcessCalls& process, const std::set<std::string>& in_use) {
+  using Kind = FileChange::Kind;
+  for (std::size_t i = 0; i < process.calls.size(); ++i) {
+    RestartedCall& sync = process.calls[i];
+    const std::optional<std::size_t> rename = process.rename_after(i);
+    const bool is_cut_short =
+        i + 1 == process.calls.size() && sync.call.paths.size() == 1 && process.is_killed_at(sync);
+    if (!(rename || is_cut_short) || in_use.contains(sync.call.paths.back()) ||
+        sync.at_us <= process.restart.ready_us.value_or(kNeverUs))
+      continue;
+    const std::string file = changed_file(sync.call.paths.back());
+    sync.of_leftovers.insert({{Kind::Shortened, file}, {Kind::Overwritten, file}});
+    if (rename && *rename + 1 < process.calls.size())
+      process.calls[*rename + 1].of_leftovers.insert({Kind::Removed, file});
+  }
+}
+
+// As FileChange names them. Unlike a random name, such a path may be created again.
+std::set<std::string> reused_files(const std::vector<RestartedCall>& calls) {
+  std::set<std::string> paths, out;
+  for (const RestartedCall& one : calls) {
+    if (!one.call.paths.empty() && !paths.insert(one.call.paths.back()).second)
+      out.insert(changed_file(one.call.paths.back()));
+  }
+  return out;
+}
+
+// So that a kill before a rename can stand for one at the sync of its file. A part often removes
+// old temporary files just before it makes a new one. A reused file may be back by then.
+void repeat_removals_at_renames(ProcessCalls& process, const std::set<std::string>& reused) {
+  for (std::size_t i = 1; i < process.calls.size(); ++i) {
+    const RestartedCall& sync = process.calls[i - 1];
+    RestartedCall& rename = process.calls[i];
+    if (process.is_early(sync.at_us) || process.rename_after(i - 1) != i) continue;
+    for (const FileChange& change : sync.changes) {
+      if (change.kind == FileChange::Kind::Removed && !sync.of_leftovers.contains(change) &&
+          !reused.contains(change.file))
+        rename.changes.insert(change);
+    }
+  }
+}
+
 // A change that is harmless in other recoveries may not be so after an earlier one, such as the
-// removal of a backup. Once the part is ready, most changes are those of operations.
+// removal of a backup. After the start, most changes are those of operations.
 void add_earlier_changes(ProcessCalls& process) {
   std::set<FileChange> earlier;
   for (RestartedCall& one : process.calls) {
-    if (one.changes.empty() || process.is_ready_at(one.at_us)) continue;
+    if (one.changes.empty() || process.has_started_at(one.at_us)) continue;
+    if (std::ranges::includes(one.of_leftovers, one.changes)) {
+      const auto is_removal = [](const FileChange& change) {
+        return change.kind == FileChange::Kind::Removed;
+      };
+      if (!process.is_killed_at(one) || std::ranges::all_of(one.changes, is_removal)) continue;
+      // Its file may not be temporary after all, so the kill must meet the earlier changes.
+      one.of_leftovers.insert(earlier.begin(), earlier.end());
+    }
     const std::set<FileChange> own = one.changes;
     one.changes.insert(earlier.begin(), earlier.end());
-    for (const FileChange& change : own)
-      earlier.insert({change.kind, change.file, FileChange::When::Earlier});
+    for (const FileChange& change : own) {
+      if (!one.of_leftovers.contains(change))
+        earlier.insert({change.kind, change.file, FileChange::When::Earlier});
+    }
   }
 }
 
 }  // namespace
+
+bool follows_closely(std::int64_t earlier_us, std::int64_t at_us) {
+  return at_us <= time_after(earlier_us, kRepairPauseUs);
+}
+
+std::optional<std::size_t> ProcessCalls::rename_after(std::size_t sync) const {
+  const RestartedCall& own = calls[sync];
+  if (own.call.name != "fsync" || own.call.paths.empty()) return std::nullopt;
+  for (std::size_t i = sync + 1; i < calls.size() && follows_closely(own.at_us, calls[i].at_us);
+       ++i) {
+    const std::vector<std::string>& paths = calls[i].call.paths;
+    if (!calls[i].fails && paths.size() > 1 && paths.front() == own.call.paths.back()) return i;
+  }
+  return std::nullopt;
+}
+
+// Another thread's call can be recorded after the one that was held for the fault.
+const RestartedCall* ProcessCalls::call_at_next_fault() const {
+  const auto point = next == nullptr ? std::nullopt : experiment::parse_call_point(next->point);
+  if (!point) return nullptr;
+  const auto found =
+      std::ranges::find_if(calls.rbegin(), calls.rend(), [&](const RestartedCall& one) {
+        return one.at_us <= next->reached_us.value_or(next->sent_us) &&
+               one.call.name == point->call && one.call.matches(point->filter);
+      });
+  return found == calls.rend() ? nullptr : &*found;
+}
+
+bool ProcessCalls::is_killed_at(const RestartedCall& call) const {
+  return call_at_next_fault() == &call && is_crash(*next);
+}
+
+bool is_crash(const record::FaultLine& fault) {
+  const fault::FaultKind* kind = fault::find_fault(fault.signal);
+  return kind != nullptr && kind->effect == fault::FaultEffect::Kills;
+}
 
 FileChange synced_file(const power::NamedCall& call) {
   return {.file = call.paths.empty() ? kAllFiles : changed_file(call.paths.back()),
@@ -136,14 +275,36 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_d
   return out;
 }
 
+std::set<std::string> shared_files(const std::string& part, const CallsByPart& all) {
+  std::set<std::string> own, others, out;
+  for (const auto& [name, calls] : all) {
+    for (const RestartedCall& one : calls)
+      (name == part ? own : others).insert(one.call.paths.begin(), one.call.paths.end());
+  }
+  for (const std::string& path : own) {
+    if (others.contains(path)) out.insert(changed_file(path));
+  }
+  return out;
+}
+
 std::vector<ProcessCalls> restarted_processes(const std::string& part,
                                               const std::vector<RestartedCall>& recorded,
-                                              const RunFaults& faults) {
+                                              const RunFaults& faults,
+                                              const Observation& observation,
+                                              bool tests_late_repairs) {
   std::vector<ProcessCalls> out;
   for (const record::FaultLine* restart : restarts_of(faults, part)) {
     const record::FaultLine* next = next_fault(*restart, faults);
     out.push_back({*restart, next, calls_after(*restart, next, recorded)});
-    add_earlier_changes(out.back());
+  }
+  const std::set<std::string> in_use = paths_in_use(out), reused = reused_files(recorded);
+  for (ProcessCalls& process : out) {
+    if (tests_late_repairs) {
+      watch_late_repairs(process, faults, observation);
+      mark_leftovers(process, in_use);
+      repeat_removals_at_renames(process, reused);
+    }
+    add_earlier_changes(process);
   }
   return out;
 }

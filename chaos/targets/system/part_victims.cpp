@@ -598,12 +598,15 @@ void PartVictims::end_all() {
     start_dead(name);
     await_back(member);
   }
+  // Before any part is stopped, or the calls of a shutdown would look like a late repair.
+  for (auto& [name, member] : members_) {
+    if (CallWatch* watch = member.part.call_watch()) record_restart_calls(system_, name, *watch);
+  }
   for (const std::string& name : experiment::stopping_order(system_.plan.parts)) {
     Member& member = members_.at(name);
     const Status ended = member.part.end(kPartEndLimit);
     member.has_survivors = !ended;
     system_.check(ended);
-    if (CallWatch* watch = member.part.call_watch()) record_restart_calls(system_, name, *watch);
   }
   if (auto records = std::exchange(system_.part_records, std::nullopt))
     system_.check(records->end(system_.loop.now().us));
