@@ -138,6 +138,20 @@ TEST_CASE("a rename lists what it will do to its target apart from earlier chang
   CHECK(kept.at(1).changed == (is_empty ? ChangedFiles{.emptied = {path}} : ChangedFiles{}));
 }
 
+TEST_CASE("a rename changes a file of an earlier run, but not one that its own process stored") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string path = folder / "state", fresh = folder / "state.new";
+  RestartCalls calls;
+  calls.note_start();
+  calls.note_start();
+  std::ofstream(path) << "content";
+  const bool is_own = GENERATE(false, true);
+  if (is_own) calls.note({"fsync", {path}}, ::getpid(), 0);
+  std::ofstream(fresh) << "";
+  calls.note({"rename", {fresh, path}}, ::getpid(), 0);
+  CHECK(calls.take().back().changed == ChangedFiles{.leaves_subject = is_own ? "" : "emptied"});
+}
+
 TEST_CASE("a file on a mount of the part's own is reported as left out") {
   const runtime::test::TemporaryFolder folder;
   const std::string root = folder / "root", shared = folder / "shared";

@@ -53,6 +53,7 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   const bool fails = !from.empty() && is_missing(from) && is_missing(root + from);
   const std::lock_guard lock(mutex_);
   files_.check_visible(root, path);
+  if (!from.empty()) files_.compare_if_unknown(without_ids(path), path);
   for (const std::string& name : call.paths) files_.follow(without_ids(name), name);
   if (starts_ < 2 || entries_ > kMostRestartCalls) return;
   const std::string old_name = without_ids(from) + " ";

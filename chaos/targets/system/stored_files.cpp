@@ -75,12 +75,23 @@ void StoredFiles::note_start() {
   if (count_ > kMostStoredFiles) keep_within_limit();
   compared_.clear();
   for (const auto& [kind, paths] : paths_) {
-    for (const std::string& path : paths) {
-      const std::uint64_t bytes = regular_file_bytes(path).value_or(0);
-      const Content content{bytes, hash_of_ends(path, bytes)};
-      if (bytes > 0) compared_[path] = {content, content, content.hash};
-    }
+    for (const std::string& path : paths) compare(path);
   }
+}
+
+void StoredFiles::compare_if_unknown(const std::string& kind, const std::string& path) {
+  const auto known = paths_.find(kind);
+  if (known != paths_.end() && std::ranges::count(known->second, path) > 0) return;
+  if (compared_.size() < kMostStoredFiles)
+    compare(path);
+  else
+    has_left_out_ = true;
+}
+
+void StoredFiles::compare(const std::string& path) {
+  const std::uint64_t bytes = regular_file_bytes(path).value_or(0);
+  const Content content{bytes, hash_of_ends(path, bytes)};
+  if (bytes > 0) compared_.emplace(path, File{content, content, content.hash});
 }
 
 std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {

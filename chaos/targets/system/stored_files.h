@@ -1,5 +1,6 @@
-// The files that a part had synced or renamed before its last start, and which of them lose
-// content. Two recoveries can make the same system calls, although only one rewrites a file.
+// The files that a part had synced or renamed before its last start, or that a rename replaces
+// first, and which of them lose content. Two recoveries can make the same system calls, although
+// only one rewrites a file.
 //
 // Invariant: of a file's content only a hash is kept, and only in memory. Appending is no change.
 #pragma once
@@ -31,6 +32,9 @@ class StoredFiles {
  public:
   // From the next start on. Files whose names differ only in an id have the same `kind`.
   void follow(const std::string& kind, const std::string& path);
+  // Before follow(), for the target of a rename. If the run has not met that file yet, an earlier
+  // run may have stored it, so it is compared from now on.
+  void compare_if_unknown(const std::string& kind, const std::string& path);
   // Notes if the part, whose root is `root`, has this file in a different folder than the tool
   // sees.
   void check_visible(const std::string& root, const std::string& path);
@@ -52,12 +56,13 @@ class StoredFiles {
     [[nodiscard]] std::optional<record::ContentLoss> update(const std::string& path);
   };
 
+  void compare(const std::string& path);
   void keep_within_limit();
 
   std::map<std::string, std::deque<std::string>> paths_;  // by kind, the last used at the end
   std::size_t count_ = 0;                                 // of `paths_`
   bool has_left_out_ = false;
-  std::map<std::string, File> compared_;  // by path: those that had content at the start
+  std::map<std::string, File> compared_;  // by path: those that had content to lose
 };
 
 }  // namespace roulette::chaos::targets
