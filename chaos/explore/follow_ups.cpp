@@ -74,9 +74,11 @@ std::vector<Step> earlier_passes(const Step& call, const std::vector<Step>& step
 }
 
 // More requests wait after more faults, so a deeper recovery can reach a further pass of a system
-// call that every operation makes. Each such pass gets only a few cells, so the chain ends.
-bool is_pass_of_operations(const Step& step, const Observation& observation) {
-  return !is_message(step) && has_point(observation.steps, step.point) &&
+// call that was seen without faults. Each such pass gets only a few cells, so the chain ends.
+bool is_usual_pass(const Step& step, const Observation& observation) {
+  return !is_message(step) &&
+         (has_point(observation.steps, step.point) ||
+          has_point(observation.background, step.point)) &&
          step.occurrence <= record::PartLine::kListedCalls;
 }
 
@@ -267,7 +269,7 @@ class FollowUps {
       std::erase_if(cells, [this](const Cell& cell) { return !is_needed(cell); });
       if (cells.empty()) continue;
       if (faults_in_a_row(first) <= kMostProvokingFaults ||
-          is_pass_of_operations(step, exploration_.observation)) {
+          is_usual_pass(step, exploration_.observation)) {
         add_earlier_passes(first, earlier);
         return add_checked(std::move(cells));
       }

@@ -858,11 +858,13 @@ TEST_CASE("a later recovery with one more pass gets a kill at each, since any ma
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
 }
 
-TEST_CASE("a system call after three faults gets a fourth only if every operation makes it") {
+TEST_CASE("a system call after three faults gets a fourth only if it is a usual one") {
   Service service;
   const bool is_usual = GENERATE(false, true), is_early = GENERATE(false, true);
-  CAPTURE(is_usual, is_early);
-  if (is_usual) service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  const bool has_replica = GENERATE(false, true);  // then only some operations make it
+  CAPTURE(is_usual, is_early, has_replica);
+  std::vector<Step>& usual = has_replica ? service.seen.background : service.seen.steps;
+  if (is_usual) usual.emplace_back(sync_of("api")).point = "api.fsync(db).before";
   Planned planned{service};
   Cell& cell = planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0));
   CellRule again = cell.rules.front();
