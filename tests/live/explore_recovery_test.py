@@ -102,6 +102,36 @@ def sign(request):
     return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
+
+# It is correct. Its first request closes the entries that a crash has left open.
+JOURNALING_SIGNER = """
+import glob, os, secrets, sys, threading, time, uuid
+sys.path.insert(0, sys.argv[1])
+from json_server import serve
+from toy_schemes import SCHEMES
+os.chdir(os.path.dirname(__file__))
+os.makedirs("requests", exist_ok=True)
+lock = threading.Lock()
+left_open = [name for name in glob.glob("requests/*.json") if open(name).read() == "open"]
+def store(name, state):
+    with open("new", "w") as new:
+        new.write(state)
+        new.flush()
+        os.fsync(new.fileno())
+    os.rename("new", name)
+def sign(request):
+    with lock:
+        while left_open:
+            time.sleep(0.3)  # the probe has passed by then
+            store(left_open.pop(), "abandoned")
+        name = "requests/%s.json" % uuid.uuid4()
+        store(name, "open")
+        digest, nonce = bytes.fromhex(request["digest"]), 1 + secrets.randbits(248)
+        signature = SCHEMES["bip340"].sign(1, nonce, digest)
+        store(name, "signed")
+    return {"signature": signature.hex()}
+serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
+"""
 KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
 
 
@@ -175,6 +205,10 @@ class Recovery(unittest.TestCase):
     def test_tidy_repair(self):
         self.explore("tidy", 0, REPAIRING_SIGNER)
         self.assertIn('"removed"', self.records())
+
+    def test_journal(self):
+        self.explore("journaling", 0, JOURNALING_SIGNER)
+        self.assertRegex(self.records(), r'"overwritten"')
 
     def test_sound(self):
         stated = self.explore("sound", 0)

@@ -731,9 +731,11 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
 }
 
 TEST_CASE("a recovery's own files are told from those of operations, whose filter matches them") {
-  Service service = with_repairs(true);  // otherwise even a rare call gets a kill
+  const bool is_waived = GENERATE(true, false);
+  Service service = with_repairs(is_waived);
   service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(data/*).before";
   Planned planned{service};
+  if (!is_waived) planned.state.version = kAllRepairsVersion;  // newer ones kill at a rare call
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   for (const std::int64_t rule : {0, 1}) {
     run.restart(rule, "api", 101 + 100 * rule);
@@ -1523,7 +1525,9 @@ TEST_CASE("files whose names differ in a digit are different points, unless the 
 }
 
 TEST_CASE("a waived part's rename after its start needs two recoveries, and none outside one") {
-  Planned planned{with_repairs(true)};
+  const bool is_waived = GENERATE(true, false);
+  Planned planned{with_repairs(is_waived)};
+  if (!is_waived) planned.state.version = kAllRepairsVersion;  // it has this rule for any part
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
                                   "db.insert.answer.before/SIGKILL/sender"});
   for (std::int64_t rule = 0; rule < 3; ++rule) run.restart(rule, "api", 101 + 100 * rule);
@@ -1584,11 +1588,16 @@ TEST_CASE("a start lasts until the first usual call, although the part was ready
 }
 
 TEST_CASE("a kill in a later task does not stand for the same call of a rare start") {
-  Planned planned{with_usual_sync()};
+  const bool is_observed = GENERATE(false, true);
+  Service service = with_usual_sync();
+  if (is_observed)
+    service.seen.background.emplace_back(sync_of("api")).point = "api.rename(index).before";
+  Planned planned{service};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const auto recover = [&](std::int64_t rule, std::int64_t after_s) {
     run.restart(rule, "api", 101 + 100 * rule);
-    run.file_call(101 + 100 * rule + after_s, "api", "rename", "/index");
+    run.call_after(101 + 100 * rule + after_s, "rename", "/index",
+                   is_observed ? json{{"overwritten", {"/log"}}} : json::object());
   };
   const std::string kill = "/SIGKILL twice/api/api.rename(index).before";
   recover(0, 6);
@@ -1644,6 +1653,55 @@ TEST_CASE("a change after the part is ready prevents a pass until a kill meets i
                  {{change, is_met ? Sentences{"/log"} : kNoSentences}});
   run.restart(2, "api", 203 + after_s, "SIGKILL", "api.fsync(db).before");
   CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == !is_met);
+}
+
+TEST_CASE("a kill meets a change to a file that differs only in a UUID") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(*.json).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const std::string end = GENERATE(".json", "/order.json");
+  const std::string other_kind = GENERATE("", "lease-");
+  CAPTURE(end, other_kind);
+  const auto finish_order = [&](std::int64_t rule, const std::string& id) {
+    const std::string path = "/orders/" + id + end;
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.call_after(103 + 100 * rule, "fsync", path.c_str(), {{"overwritten", {path}}});
+  };
+  for (const std::int64_t rule : {0, 1}) finish_order(rule, "3f2504e0-beef-41d3-9a0c-0305e82c3301");
+  const std::string point =
+      end == ".json" ? "api.fsync(*-*-*-*-*.json).before" : "api.fsync(order.json).before";
+  REQUIRE(ids_in(run.follow_ups()) ==
+          Sentences{"node.pay.answer.before/SIGKILL twice/api/" + point});
+  planned.add(run.follow_ups());
+  finish_order(2, other_kind + "7C9E6679-7425-40DE-A4BC-E07FC1F90AE7");
+  run.restart(3, "api", 305, "SIGKILL", point.c_str());
+  planned.add(run.follow_ups());
+  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == !other_kind.empty());
+}
+
+TEST_CASE("a lasting name with a UUID stays usual") {
+  Service service;
+  const std::string call = GENERATE("fsync", "rename");
+  service.seen.steps.emplace_back(sync_of("api")).point =
+      "api." + call + "(*-beef-*-*-*.db).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(105, "api", call.c_str(), "/3f2504e0-beef-41d3-9a0c-0305e82c3301.db");
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+}
+
+TEST_CASE("the point of a recovery keeps a word of a UUID only in an earlier version") {
+  Planned planned{Service()};
+  const bool is_older = GENERATE(false, true);
+  if (is_older) planned.state.version = kAllRepairsVersion;
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "rename", "/3f2504e0-beef-41d3-9a0c-0305e82c3301.db");
+  CHECK(ids_in(run.follow_ups()).at(0) == "node.pay.answer.before/SIGKILL twice/api/api.rename(*-" +
+                                              std::string(is_older ? "beef" : "*") +
+                                              "-*-*-*.db).before");
 }
 
 TEST_CASE("only what a replica may have overwritten is met by a kill at another call") {
@@ -1757,8 +1815,15 @@ TEST_CASE("a part whose calls were cut off before a late repair could show is na
   Planned planned{with_usual_sync()};
   const FollowedRun run(planned, {kKillAtPayment});
   const std::int64_t at_s = GENERATE(112, 113);
+  const bool fails = GENERATE(false, true);
   run.restart(0, "api", 101);
-  run.file_call(at_s, "api", "fsync", "/db", "", "restart-limit");
+  run.write("state/parts.ndjson", {{"record", "restart-limit"},
+                                   {"t_us", 1},
+                                   {"at_us", seconds(at_s).us},
+                                   {"part", "api"},
+                                   {"point", fails ? "rename" : "fsync"},
+                                   {"subject", "/db"},
+                                   {"fails", fails}});
   CHECK(run.untried_recoveries() == (at_s == 112 ? Sentences{"api"} : kNoSentences));
 }
 

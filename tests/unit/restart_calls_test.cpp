@@ -40,6 +40,19 @@ TEST_CASE("the first calls on a kind of file have an entry each, and later ones 
   CHECK(kept == "a0 b0 a1 a1 a1 a1 a1 a1 a1 a3 b1 a2 c0 ");
 }
 
+TEST_CASE("files whose names differ only in a UUID are of one kind") {
+  RestartCalls calls;
+  calls.note_start();
+  calls.note_start();
+  for (const char* path :
+       {"/d/3f2504e0-beef-41d3-9a0c-0305e82c3301", "/d/7c9e6679-7425-4ade-a4bc-e07fc1f90ae7",
+        "/d/3f2504e0-beef-41d3-9a0c-0305"})
+    calls.note({"fsync", {path}}, ::getpid(), 0);
+  std::string repeats;
+  for (const RestartCall& one : calls.take()) repeats += std::to_string(one.repeats);
+  CHECK(repeats == "010");
+}
+
 TEST_CASE("a rename of a missing file is marked, and does not hide a later one") {
   RestartCalls calls;
   calls.note_start();

@@ -308,6 +308,8 @@ class PartSightings {
     std::map<std::pair<std::string, bool>, std::uint64_t> passes;  // by point, and if it is usual
     for (std::size_t i = 0; i < process.calls.size(); ++i) {
       const RestartedCall& one = process.calls[i];
+      if (one.is_beyond_limit && process.may_repair_at(one.at_us))
+        leave_out(one, filters_.of(one.call));
       if (one.fails) continue;
       spare_temporary_sync(process, i, signs);
       const bool counts = process.recovers_at(one.at_us) || signs[i].any();
@@ -335,14 +337,17 @@ class PartSightings {
         else if (signs[i].any() || (one.at_us <= process.undisturbed_us &&
                                     is_unusual_call(one.call, usual, filters_)))
           seen.is_too_late = true;
-        if (signs[i].is_unusual && one.at_us <= process.restart.ready_us.value_or(0))
+        // A timer may make the same call later, and a kill there does not test the start.
+        const bool is_background =
+            tests_late_repairs_ && usual && !is_of_operations(one.call, filter);
+        if ((signs[i].is_unusual || is_background) &&
+            one.at_us <= process.restart.ready_us.value_or(0))
           seen.rules_by_change[before_ready()].insert(process.restart.rule);
         seen.is_usual = seen.is_usual || usual;
         seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call, filter);
       }
       if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) && counts)
         leave_out(one, filter);
-      if (one.is_beyond_limit && process.may_repair_at(one.at_us)) leave_out(one, filter);
     }
   }
 
@@ -509,7 +514,8 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
   if (!missed) return missed.error();
   CallsByPart recorded;
   for (const std::string& part : parts) {
-    Result<std::vector<RestartedCall>> calls = read_restarted_calls(run_dir, part);
+    Result<std::vector<RestartedCall>> calls =
+        read_restarted_calls(run_dir, part, observation, version);
     if (!calls) return calls.error();
     recorded[part] = std::move(calls).value();
   }

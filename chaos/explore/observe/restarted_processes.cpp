@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/base/text/padded_uuids.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/fault/fault_kind.h"
@@ -42,10 +43,23 @@ std::string changed_file(const std::string& path) {
   return name.find('/') == std::string::npos ? in_folder(path, name) : name;
 }
 
-std::set<FileChange> changes_of(const record::PartLine& line) {
+// No later run has a random UUID again, so no cell could wait for a word in it. An observed point
+// keeps such a word only if the name lasts, and then it must still match.
+std::string without_random_words(const std::string& path, const std::string& part,
+                                 const Observation& observation) {
+  const std::string padded = with_padded_uuids(path);
+  const auto is_matched_alike = [&](const char* call) {
+    const auto lists = {&observation.steps, &observation.background};
+    return usual_filter(lists, part, {call, {path}}) == usual_filter(lists, part, {call, {padded}});
+  };
+  return padded != path && is_matched_alike("fsync") && is_matched_alike("rename") ? padded : path;
+}
+
+template <class ReadPath>
+std::set<FileChange> changes_of(const record::PartLine& line, const ReadPath& read_path) {
   std::set<FileChange> out;
-  const auto add = [&out](FileChange::Kind kind, const std::string& path, FileChange::When when) {
-    out.insert({kind, changed_file(path), when});
+  const auto add = [&](FileChange::Kind kind, const std::string& path, FileChange::When when) {
+    out.insert({kind, changed_file(read_path(path)), when});
   };
   const std::array lists{&line.removed, &line.emptied, &line.shortened, &line.overwritten};
   for (std::size_t i = 0; i < lists.size(); ++i) {
@@ -260,16 +274,21 @@ std::optional<std::string> usual_filter(std::initializer_list<const std::vector<
 }
 
 Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_dir,
-                                                        const std::string& part) {
+                                                        const std::string& part,
+                                                        const Observation& observation,
+                                                        std::uint64_t version) {
+  const auto read_path = [&](const std::string& path) {
+    return version < kLateRepairsVersion ? path : without_random_words(path, part, observation);
+  };
   std::vector<RestartedCall> out;
   const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& seen) {
     if (seen.part != part || seen.kind == record::PartLine::kNotIntercepted) return;
     power::NamedCall call{std::string(seen.point), {}};
     for (const std::string_view name : {seen.from, seen.subject}) {
-      if (!name.empty()) call.paths.emplace_back(name);
+      if (!name.empty()) call.paths.push_back(read_path(std::string(name)));
     }
     out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                   seen.fails, seen.repeats, changes_of(seen), seen.files_left_out});
+                   seen.fails, seen.repeats, changes_of(seen, read_path), seen.files_left_out});
   });
   if (!read) return read.error();
   return out;

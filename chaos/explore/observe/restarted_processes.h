@@ -93,8 +93,10 @@ struct ProcessCalls {
     std::initializer_list<const std::vector<Step>*> lists, const std::string& part,
     power::NamedCall call);
 
-[[nodiscard]] Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_dir,
-                                                                      const std::string& part);
+// From kLateRepairsVersion on, its paths have padded UUIDs, unless an observed point names them.
+[[nodiscard]] Result<std::vector<RestartedCall>> read_restarted_calls(
+    const std::string& run_dir, const std::string& part, const Observation& observation,
+    std::uint64_t version);
 
 using CallsByPart = std::map<std::string, std::vector<RestartedCall>>;
 // Those that this part and another one have both synced or renamed, as FileChange names them.

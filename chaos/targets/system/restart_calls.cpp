@@ -7,17 +7,18 @@
 
 #include <sys/stat.h>
 
+#include "chaos/base/text/padded_uuids.h"
 #include "chaos/base/text/words.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
-// A word with several digits is a number or an id, as in the names of points.
+// A UUID, or a word with several digits, is an id.
 std::string without_ids(const std::string& path) {
   std::string out;
   std::string word;
-  for (const char c : path + "/") {
+  for (const char c : with_padded_uuids(path) + "/") {
     if (is_alphanumeric(c) || c == '_') {
       word += c;
       continue;
