@@ -82,6 +82,24 @@ bool is_usual_pass(const Step& step, const Observation& observation) {
          step.occurrence <= record::PartLine::kListedCalls;
 }
 
+using RepairCalls = std::map<Repair, std::pair<Step, std::vector<Cell>>>;  // with the provokers
+
+// Each run may change files with new ids, so the missed changes to similar files share their cells.
+void join_similar_files(RepairCalls& seen, const AllRepairs& all) {
+  std::map<std::pair<Repair, bool>, std::vector<Cell>*> firsts;
+  for (auto one = seen.begin(); one != seen.end();) {
+    std::pair similar(one->first, all.lacks_kill(one->first));
+    similar.first.change.exact_file.clear();
+    std::vector<Cell>& own = one->second.second;
+    if (all.is_hit(one->first) || firsts.emplace(similar, &own).second) {
+      ++one;
+    } else {
+      std::ranges::move(own, std::back_inserter(*firsts.at(similar)));
+      one = seen.erase(one);
+    }
+  }
+}
+
 class FollowUps {
  public:
   FollowUps(const experiment::Experiment& explored, experiment::ExploreScope scope,
@@ -285,7 +303,7 @@ class FollowUps {
 
   // A repair may have been seen in any earlier run, before its call had a cell.
   Status add_repairs() {
-    std::map<Repair, std::pair<Step, std::vector<Cell>>> seen;  // its call, and the provokers
+    RepairCalls seen;
     AllRepairs all;
     for (const RunEntry& run : exploration_.runs) {
       if (!has_binding_lessons(run)) continue;
@@ -298,6 +316,7 @@ class FollowUps {
         std::ranges::move(provokers_of(one.call, run), std::back_inserter(seen[repair].second));
       }
     }
+    join_similar_files(seen, all);
     std::map<std::string, std::size_t> missed;  // by part
     for (auto& [repair, call] : seen) {
       const bool lacks_kill = all.lacks_kill(repair);

@@ -55,7 +55,8 @@ std::string kills_after(const Repair& repair) {
   const char* when = change.when == FileChange::When::Earlier  ? " that had earlier "
                      : change.when == FileChange::When::ByCall ? " where that call has "
                                                                : " that has ";
-  return kills + when + std::string(loss_name(change.kind)) + " " + change.file;
+  return kills + when + std::string(loss_name(change.kind)) + " " +
+         (change.exact_file.empty() ? change.file : change.exact_file);
 }
 
 std::vector<std::string> first_few(std::vector<std::string> sentences) {

@@ -85,7 +85,7 @@ struct PartLine {
   std::string_view from = {};  // the old name in a rename
   bool fails = false;          // no file has that name
   std::uint64_t repeats = 0;   // if set, it stands for so many calls like an earlier line's
-  // The files of an earlier process that have lost content since the line before it.
+  // The files of an earlier process that have lost content (docs/reference/records.md).
   std::vector<std::string> removed = {}, emptied = {}, shortened = {}, overwritten = {};
   // What this rename will do to such a file, as the name of one of those lists; usually empty.
   std::string_view leaves_subject = {};

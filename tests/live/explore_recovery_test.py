@@ -132,6 +132,42 @@ def sign(request):
     return {"signature": signature.hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
+
+# After a torn record, its third request empties the counter for the time of a usual sync. Before
+# that, it makes many such syncs, and does the same to a cache whose name differs only in a UUID.
+HIDING_SIGNER = """
+import hashlib, os, sys, threading
+sys.path.insert(0, sys.argv[1])
+from json_server import serve
+from toy_schemes import SCHEMES
+os.chdir(os.path.dirname(__file__))
+cache, counter, log = (os.open(name, os.O_RDWR | os.O_APPEND | os.O_CREAT) for name in (
+    "3f2504e0-4f89-41d3-9a0c-0305e82c3301", "7c9e6679-7425-40de-944b-e07fc1f90ae7", "log"))
+is_torn, requests, lock = os.read(counter, 1 << 20).endswith(b"("), 0, threading.Lock()
+os.write(cache, b"entry")
+os.fsync(cache)
+os.fsync(counter)
+def rewrite(file):
+    content = os.pread(file, 1 << 20, 0)
+    os.ftruncate(file, 0)
+    os.fsync(log)
+    os.write(file, content)
+def sign(request):
+    global requests
+    with lock:
+        requests += 1
+        if is_torn and requests == 3:
+            for _ in range(9):
+                os.fsync(log)
+            rewrite(cache)
+            rewrite(counter)
+        os.write(counter, b"(")
+        os.fsync(log)
+        os.write(counter, b")")
+        nonce = int(hashlib.sha256(b"%d" % os.fstat(counter).st_size).hexdigest()[:62], 16)
+    return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
+serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
+"""
 KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
 
 
@@ -189,6 +225,11 @@ class Recovery(unittest.TestCase):
         finding, = self.explore("shortening-lazy", 1, REPAIRING_SIGNER)["findings"]
         cell, = finding["cells"]
         self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
+
+    def test_hidden_repair(self):
+        finding, = self.explore("hiding", 1, HIDING_SIGNER)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r"signer\.fsync\(log\).*/signer\.fsync\(log\)\.before #13$")
 
     def test_tidy_later_repair(self):
         stated = self.explore("tidy-later", 0, REPAIRING_SIGNER)

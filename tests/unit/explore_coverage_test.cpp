@@ -914,6 +914,9 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
+  const bool is_older = GENERATE(false, true);  // then a file with another number is the same
+  if (is_older) planned.state.version = kLateRepairsVersion;
+  const std::string log = is_older ? "/log-18" : "/log-17";
   const auto recover = [&](std::int64_t rule, std::int64_t at_s, const Sentences& changed) {
     run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
     run.call_after(at_s, "fsync", "/db", {{change, changed}});
@@ -931,12 +934,12 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   recover(1, 201, {"/a/log-17"});
   hold_next("node.pay.answer.before");
   const bool first_hits = GENERATE(false, true), second_hits = GENERATE(false, true);
-  CAPTURE(is_waived, change, first_hits, second_hits);
-  recover(2, 301, {first_hits ? "/a/log-18" : "/a-copy/log-18"});
+  CAPTURE(is_waived, is_older, change, first_hits, second_hits);
+  recover(2, 301, {(first_hits ? "/a" : "/a-copy") + log});
   recover(3, 303, {});
   if (!first_hits) {
     hold_next("db.claim.answer.before");
-    recover(4, 401, second_hits ? Sentences{"/a/log-19"} : kNoSentences);
+    recover(4, 401, second_hits ? Sentences{"/a" + log} : kNoSentences);
     recover(5, 403, {});
   }
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
@@ -1555,7 +1558,7 @@ TEST_CASE("a waived part's rename after its start needs two recoveries, and none
 TEST_CASE("an unusual call gets a kill for ten seconds after the part is ready, or is named") {
   const bool is_waived = GENERATE(false, true);
   Planned planned{with_usual_sync(is_waived)};
-  planned.state.version = GENERATE(kAllRepairsVersion, kLateRepairsVersion);
+  planned.state.version = GENERATE(kAllRepairsVersion, kLateRepairsVersion, kExplorationVersion);
   const std::int64_t at_s = GENERATE(103, 112, 113);  // the first is before an operation succeeded
   CAPTURE(is_waived, planned.state.version, at_s);
   const FollowedRun run(planned, {kKillAtPayment});
@@ -1563,7 +1566,7 @@ TEST_CASE("an unusual call gets a kill for ten seconds after the part is ready, 
   run.file_call(103, "api", "fsync", "/db");
   planned.add(run.follow_ups());
   run.file_call(at_s, "api", "fsync", "/index");
-  const bool applies = !is_waived && planned.state.version == kLateRepairsVersion;
+  const bool applies = !is_waived && planned.state.version >= kLateRepairsVersion;
   const bool gets_kill = applies && at_s < 113;
   const Sentences kill{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before"};
   CHECK(ids_in(run.follow_ups()) == (gets_kill ? kill : kNoSentences));
@@ -1653,6 +1656,150 @@ TEST_CASE("a change after the part is ready prevents a pass until a kill meets i
                  {{change, is_met ? Sentences{"/log"} : kNoSentences}});
   run.restart(2, "api", 203 + after_s, "SIGKILL", "api.fsync(db).before");
   CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == !is_met);
+}
+
+TEST_CASE("a new change at a ninth call needs a kill, unless any operation may make it") {
+  const bool is_older = GENERATE(false, true);
+  const std::string call = GENERATE("usual", "early", "unusual");
+  const bool is_early = call == "early";
+  const std::string synced = call == "unusual" ? "index" : "db";
+  const std::string change = GENERATE("emptied", "shortened", "overwritten", "removed");
+  CAPTURE(is_older, call, change);
+  Planned planned{with_usual_sync()};
+  if (is_older) planned.state.version = kLateRepairsVersion;
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string path = "/" + synced, point = "api.fsync(" + synced + ").before";
+  const auto repair = [&](std::int64_t rule) {
+    const std::int64_t at_s = (is_early ? 102 : 105) + 100 * rule;
+    run.restart(rule, "api", 101 + 100 * rule);
+    if (synced != "db") run.file_call(at_s, "api", "fsync", "/db");
+    for (const int repeats : {0, 1, 1, 1, 1, 1, 1, 1, 3})
+      run.file_call(at_s, "api", "fsync", path.c_str(), "", "restart-call", repeats);
+    run.call_after(at_s, "fsync", path.c_str(), {{change, {"/state"}}, {"repeats", 1}});
+  };
+  repair(0);
+  const bool needs_kill = !is_older && (change == "emptied" || call != "usual");
+  const CellPlan plan = run.follow_ups();
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/" + point + " #12";
+  REQUIRE(lists(ids_in(plan), id) == needs_kill);
+  planned.add(plan);
+  const std::string gap =
+      "(missing)/kills at " + point + ", pass 12, in a recovery that has " + change + " state";
+  REQUIRE(lists(ids_in({run.finished().cells, {}}), gap) == needs_kill);
+  if (!needs_kill) {
+    CHECK(run.untried_recoveries() == Sentences{"api"});
+    return;
+  }
+  planned.state.runs.back().cells = {kKillAtPayment, id};
+  repair(1);
+  run.restart(2, "api", is_early ? 204 : 207, "SIGKILL", point.c_str());
+  CHECK_FALSE(lists(ids_in({run.finished().cells, {}}), gap));
+}
+
+TEST_CASE("a change that got no kill at a ninth call needs one at the next call that finds it") {
+  Service service = with_usual_sync();
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(log).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const bool lasts = GENERATE(false, true), is_older = GENERATE(false, true);
+  if (is_older) planned.state.version = kLateRepairsVersion;
+  run.restart(0, "api", 101);
+  for (const int repeats : GENERATE(std::vector{0, 1, 1, 1, 1, 1, 1, 1}, std::vector{0, 9}))
+    run.file_call(105, "api", "fsync", "/log", "", "restart-call", repeats);
+  run.call_after(105, "fsync", "/log", {{"overwritten", {"/state"}}, {"repeats", 1}});
+  run.call_after(105, "fsync", "/db", {{"overwritten", lasts ? Sentences{"/state"} : Sentences{}}});
+  planned.add(run.follow_ups());
+  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == (lasts && !is_older));
+}
+
+TEST_CASE("a change in place to each of two similar files gets a kill, or is named") {
+  const bool is_older = GENERATE(false, true), is_met = GENERATE(false, true);
+  const std::string change = GENERATE("emptied", "shortened", "removed", "replaced");
+  const std::string end = GENERATE("0", "0/state", "/state");
+  const std::string first = "/shard-1" + end,
+                    second = std::string(GENERATE("/shard-1", "/shard-2")) + end;
+  CAPTURE(is_older, is_met, change, second);
+  Planned planned{with_usual_sync()};
+  if (is_older) planned.state.version = kLateRepairsVersion;
+  const FollowedRun run(planned, {kKillAtPayment});
+  if (change == "replaced") {
+    for (const std::string& file : {first, second})
+      run.file_call(50, "api", "rename", file.c_str(), "/new");
+  }
+  const auto repair = [&](std::int64_t rule, const Sentences& files) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    int repeats = 0;
+    for (const std::string& file : files)
+      run.call_after(
+          105 + 100 * rule, "fsync", "/db",
+          {{change == "replaced" ? "shortened" : change, {file}}, {"repeats", repeats++}});
+  };
+  repair(0, {first, second});
+  const bool differs =
+      !is_older && second != first && (change == "emptied" || change == "shortened");
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before";
+  REQUIRE(ids_in(run.follow_ups()) == (differs ? Sentences{id, id + " #2"} : Sentences{id}));
+  planned.add(run.follow_ups());
+  repair(1, {first});
+  run.restart(2, "api", 207, "SIGKILL", "api.fsync(db).before");
+  if (is_met && differs) {
+    repair(3, {first, second});
+    run.restart(4, "api", 407, "SIGKILL", "api.fsync(db).before");
+  }
+  CHECK(run.untried_recoveries() == (differs && !is_met ? Sentences{"api"} : kNoSentences));
+  CHECK(std::ranges::any_of(run.finished().not_planned, [&second](const std::string& one) {
+          return one.find(second.substr(1)) != std::string::npos;
+        }) == (differs && !is_met));
+}
+
+TEST_CASE("a similar file that a kill has met does not take the cells of one that it missed") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const auto repair = [&run](std::int64_t rule, const char* file) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.call_after(105 + 100 * rule, "fsync", "/db", {{"emptied", {file}}});
+  };
+  repair(0, "/shard-10");
+  planned.add(run.follow_ups());
+  repair(1, "/shard-11");
+  repair(2, "/shard-10");
+  run.restart(3, "api", 307, "SIGKILL", "api.fsync(db).before");
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{"db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before"});
+}
+
+TEST_CASE("the missed changes to files with ever new ids share three cells") {
+  Planned planned{with_usual_sync()};
+  Sentences kills;
+  for (const Cell& cell : planned.state.cells) {
+    if (cell.result.id.ends_with("/SIGKILL/sender")) kills.push_back(cell.result.id);
+  }
+  REQUIRE(kills.size() > 3);
+  const FollowedRun run(planned, kills);
+  for (std::int64_t rule = 0; rule < std::ssize(kills); ++rule) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.call_after(105 + 100 * rule, "fsync", "/db",
+                   {{"overwritten", {"/order-" + std::to_string(10 + rule)}}});
+  }
+  std::size_t cells = 0;
+  for (std::size_t turn = 0; turn < kills.size(); ++turn) {
+    const CellPlan plan = run.follow_ups();
+    cells += plan.cells.size();
+    planned.add(plan);
+  }
+  CHECK(cells == 3);
+}
+
+TEST_CASE("a waived part's start needs a kill at a ninth call only if that finds a file empty") {
+  Planned planned{with_repairs(true)};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string change = GENERATE("emptied", "shortened");
+  run.restart(0, "api", 101);
+  for (const int repeats : {0, 1, 1, 1, 1, 1, 1, 1})
+    run.file_call(101, "api", "fsync", "/db", "", "restart-call", repeats);
+  run.call_after(101, "fsync", "/db", {{change, {"/state"}}, {"repeats", 1}});
+  planned.add(run.follow_ups());
+  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == (change == "emptied"));
 }
 
 TEST_CASE("a kill meets a change to a file that differs only in a UUID") {
@@ -1831,7 +1978,8 @@ TEST_CASE("the reuse of a temporary file that a kill has left is not a late repa
   Planned planned{with_usual_sync()};
   const FollowedRun run(planned, {kKillAtPayment});
   const std::string change = GENERATE("overwritten", "shortened", "emptied");
-  const std::string how = GENERATE("reused", "not renamed", "replaced", "synced twice", "early");
+  const std::string how =
+      GENERATE("reused", "often reused", "not renamed", "replaced", "synced twice", "early");
   CAPTURE(change, how);
   const std::int64_t at_s = how == "early" ? 102 : 105;
   run.restart(0, "api", 101);
@@ -1840,7 +1988,9 @@ TEST_CASE("the reuse of a temporary file that a kill has left is not a late repa
   run.file_call(at_s, "api", "rename", "/index", how == "not renamed" ? "/other" : "/index.tmp");
   run.call_after(at_s, "fsync", "/folder", {{"removed", {"/index.tmp"}}});
   if (how == "replaced") run.file_call(150, "api", "rename", "/index.tmp", "/new");
-  for (int i = 0; i < 2 && how == "synced twice"; ++i)
+  if (how == "often reused")  // the second rename may come between the syncs
+    run.file_call(150, "api", "rename", "/index", "/index.tmp", "restart-call", 2);
+  for (int i = 0; i < 2 && (how == "synced twice" || how == "often reused"); ++i)
     run.file_call(150, "api", "fsync", "/index.tmp");
   planned.add(run.follow_ups());
   const auto lacks = [&run](const std::string& kind) {
@@ -1848,8 +1998,8 @@ TEST_CASE("the reuse of a temporary file that a kill has left is not a late repa
       return prevents_a_pass(cell) && cell.result.id.ends_with("has " + kind + " index.tmp");
     });
   };
-  CHECK(lacks(change) == (how != "reused" || change == "emptied"));
-  CHECK(lacks("removed") == (how != "reused"));
+  CHECK(lacks(change) == (!how.ends_with("reused") || change == "emptied"));
+  CHECK(lacks("removed") == !how.ends_with("reused"));
 }
 
 TEST_CASE("a kill at the sync of a reused temporary file leaves no gap, whatever its point") {

@@ -92,11 +92,12 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   const runtime::test::TemporaryFolder folder;
   const std::string path = folder / "state";
   RestartCalls calls;
+  std::string synced = "other";  // a new name each time, so that no call is a ninth
   const auto changes_after = [&](const std::string& content) {
     std::ofstream(path) << content;
     if (content == "(no file)") std::filesystem::remove(path);
     calls.note({"rename", {folder / "missing", folder / "other"}}, ::getpid(), 0);
-    calls.note({"fsync", {folder / "other"}}, ::getpid(), 0);
+    calls.note({"fsync", {folder / (synced += "x")}}, ::getpid(), 0);
     return calls.take().at(1).changed;
   };
   const std::string middle(GENERATE(std::size_t{1}, 3 * kComparedBytes), '-');
@@ -126,6 +127,80 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   CHECK(changes_after("a") == ChangedFiles{});
   CHECK(changes_after("bcd") == ChangedFiles{.overwritten = {path}});
   CHECK(changes_after("bc") == ChangedFiles{.shortened = {path}});
+}
+
+TEST_CASE("a ninth call has an entry if it finds a new change, for a few similar files") {
+  const runtime::test::TemporaryFolder folder;
+  const auto shard = [&folder](std::size_t i) {
+    return (folder / ("shard-0" + std::to_string(i))).string();
+  };
+  const std::string damaged = GENERATE("", "con", "CONTENT", "(no file)");
+  RestartCalls calls;
+  const auto sync_after = [&](std::size_t i, const std::string& content, const char* synced) {
+    std::ofstream(shard(i)) << content;
+    if (content == "(no file)") std::filesystem::remove(shard(i));
+    calls.note({"fsync", {synced == nullptr ? shard(i) : synced}}, ::getpid(), 0);
+  };
+  const auto found_by = [&](const RestartCall& one) {
+    const ChangedFiles& all = one.changed;
+    if (damaged == "(no file)") return all.removed;
+    return damaged.empty() ? all.emptied : damaged == "con" ? all.shortened : all.overwritten;
+  };
+  calls.note_start();
+  for (std::size_t i = 0; i <= kMostSimilarFiles; ++i) sync_after(i, "content", nullptr);
+  for (int process = 0; process < 2; ++process) {
+    for (std::size_t i = 0; i <= kMostSimilarFiles; ++i) std::ofstream(shard(i)) << "content";
+    calls.note_start();
+    for (int pass = 0; pass < 11; ++pass) sync_after(0, "content", "/log");
+    for (std::size_t i = 0; i <= kMostSimilarFiles; ++i) sync_after(i, damaged, "/log");
+    sync_after(0, damaged, "/other");
+    const std::vector<RestartCall> kept = calls.take();
+    REQUIRE(kept.size() == 9 + kMostSimilarFiles + 2);
+    CHECK(kept[8].repeats == 3);
+    for (std::size_t i = 0; i < kMostSimilarFiles; ++i)
+      CHECK(found_by(kept[9 + i]) == std::vector{shard(i)});
+    CHECK(kept[9 + kMostSimilarFiles].changed == ChangedFiles{});  // it begins a series
+    CHECK(found_by(kept.back()).size() == kMostSimilarFiles + 1);
+  }
+}
+
+TEST_CASE("a file that was refilled at a ninth call can be emptied again, unless it was missing") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string path = folder / "state";
+  const bool was_missing = GENERATE(false, true);
+  StoredFiles files;
+  const auto peek_after = [&](const char* content) {
+    std::ofstream(path) << content;
+    return files.take_changes("", "", true);
+  };
+  std::ofstream(path) << "content";
+  files.follow("state", path);
+  files.note_start();
+  std::ofstream(path) << "";
+  if (was_missing) std::filesystem::remove(path);
+  CHECK(files.take_changes() != ChangedFiles{});
+  const ChangedFiles emptied{.emptied = {path}};
+  CHECK(peek_after("content") == ChangedFiles{});
+  CHECK(peek_after("") == (was_missing ? ChangedFiles{} : emptied));
+  CHECK(peek_after("content") == ChangedFiles{});
+  std::ofstream(path) << "";
+  CHECK(files.take_changes() == emptied);
+}
+
+TEST_CASE("an overwrite of what was appended at a ninth call is reported again while it lasts") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string path = folder / "state";
+  StoredFiles files;
+  std::ofstream(path) << "a";
+  files.follow("state", path);
+  files.note_start();
+  std::ofstream(path) << "ab";
+  CHECK(files.take_changes("", "", true) == ChangedFiles{});
+  std::ofstream(path) << "aB";
+  CHECK(files.take_changes("", "", true) == ChangedFiles{.overwritten = {path}});
+  CHECK(files.take_changes("", "", true) == ChangedFiles{});
+  CHECK(files.take_changes() == ChangedFiles{.overwritten = {path}});
+  CHECK(files.take_changes() == ChangedFiles{});
 }
 
 TEST_CASE("a rename lists what it will do to its target apart from earlier changes") {

@@ -34,6 +34,8 @@ inline constexpr std::uint64_t kLaterPassesVersion = 7;
 inline constexpr std::uint64_t kAllRepairsVersion = 8;
 // The first in which that also holds for a repair after the part is ready.
 inline constexpr std::uint64_t kLateRepairsVersion = 9;
+// The first that also kills after changes at a ninth call, and after those to each similar file.
+inline constexpr std::uint64_t kEachFileChangeVersion = 10;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 

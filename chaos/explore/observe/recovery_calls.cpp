@@ -289,6 +289,14 @@ std::vector<RepairSigns> repair_signs(const ProcessCalls& process, const Filters
   return out;
 }
 
+// A change that could get no kill is still new at the next call that finds it.
+void renew_changes(const RestartedCall& one, std::set<FileChange>& untested, RepairSigns& signs) {
+  for (const FileChange& change : one.changes) {
+    if (!one.of_leftovers.contains(change) && untested.erase(change) > 0)
+      signs.new_changes.insert(change);
+  }
+}
+
 // Collects the calls of all recoveries of one part, by point and occurrence.
 class PartSightings {
  public:
@@ -306,11 +314,13 @@ class PartSightings {
                                          ? repair_signs(process, filters_, observation_)
                                          : std::vector<RepairSigns>(process.calls.size());
     std::map<std::pair<std::string, bool>, std::uint64_t> passes;  // by point, and if it is usual
+    std::set<FileChange> untested;  // new changes at calls that get no kill
     for (std::size_t i = 0; i < process.calls.size(); ++i) {
       const RestartedCall& one = process.calls[i];
       if (one.is_beyond_limit && process.may_repair_at(one.at_us))
         leave_out(one, filters_.of(one.call));
       if (one.fails) continue;
+      if (process.may_repair_at(one.at_us)) renew_changes(one, untested, signs[i]);
       spare_temporary_sync(process, i, signs);
       const bool counts = process.recovers_at(one.at_us) || signs[i].any();
       const bool is_early = counts && process.is_early(one.at_us);
@@ -327,12 +337,16 @@ class PartSightings {
       // Each operation may have a file of its own, so those files count like repeats.
       const bool is_limited = is_repeat || (usual && !is_early);
       const std::uint64_t pass = ++passes[{step.point, usual.has_value()}];
-      const bool is_listed = !is_limited || pass <= listed_passes();
+      const bool has_no_limit = needs_kill_at_any_pass(one, signs[i], usual, is_early);
+      const bool is_listed = !is_limited || pass <= listed_passes() || has_no_limit;
+      const bool is_in_reach = is_early || step.occurrence <= listed_passes() || has_no_limit;
+      if (!(is_listed && is_in_reach) && version_ >= kEachFileChangeVersion)
+        untested.insert(signs[i].new_changes.begin(), signs[i].new_changes.end());
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
         if (is_early)
           add_start_call(process.restart.rule, one, filter, seen);
-        else if (signs[i].any() && step.occurrence <= listed_passes())
+        else if (signs[i].any() && is_in_reach)
           add_late_call(process.restart.rule, one, signs[i], seen);
         else if (signs[i].any() || (one.at_us <= process.undisturbed_us &&
                                     is_unusual_call(one.call, usual, filters_)))
@@ -360,6 +374,18 @@ class PartSightings {
  private:
   [[nodiscard]] std::uint64_t listed_passes() const {
     return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
+  }
+
+  // The operations of a correct program overwrite, shorten and remove files, such as a write-ahead
+  // log. The number of that call varies, so no cell could meet such a change.
+  [[nodiscard]] bool needs_kill_at_any_pass(const RestartedCall& one, const RepairSigns& signs,
+                                            const std::optional<std::string>& usual,
+                                            bool is_early) const {
+    if (version_ < kEachFileChangeVersion) return false;
+    if (std::ranges::any_of(is_early ? one.changes : signs.new_changes,
+                            &FileChange::is_newly_empty))
+      return true;
+    return !signs.new_changes.empty() && (is_early || is_unusual_call(one.call, usual, filters_));
   }
 
   // A sync after the start cannot be found by its number, and its file may have a random name. It
@@ -459,8 +485,8 @@ class PartSightings {
 Status add_calls_of(const std::string& part, const CallsByPart& recorded, const RunFaults& faults,
                     const Observation& observation, bool is_waived, std::uint64_t version,
                     RecoveryCalls& out) {
-  const std::vector<ProcessCalls> processes = restarted_processes(
-      part, recorded.at(part), faults, observation, version >= kLateRepairsVersion && !is_waived);
+  const std::vector<ProcessCalls> processes =
+      restarted_processes(part, recorded.at(part), faults, observation, is_waived, version);
   for (const ProcessCalls& process : processes) {
     if (const record::FaultLine* next = process.next) {
       if (next->sent_us <= process.restart.ready_us.value_or(next->sent_us))

@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/restarted_processes.h"
 
 #include <array>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <utility>
@@ -55,11 +56,23 @@ std::string without_random_words(const std::string& path, const std::string& par
   return padded != path && is_matched_alike("fsync") && is_matched_alike("rename") ? padded : path;
 }
 
+// Empty if neither name has an id.
+std::string exact_file(const std::filesystem::path& path) {
+  const std::filesystem::path folder = path.parent_path().filename();
+  const bool has_id =
+      (file_pattern(folder) + file_pattern(path.filename(), true)).find('*') != std::string::npos;
+  return has_id ? (folder / path.filename()).string() : "";
+}
+
+// Each operation may replace or remove a file of its own, and those are not told apart.
 template <class ReadPath>
-std::set<FileChange> changes_of(const record::PartLine& line, const ReadPath& read_path) {
+std::set<FileChange> changes_of(const record::PartLine& line, const ReadPath& read_path,
+                                const std::set<std::string>& renamed, std::uint64_t version) {
   std::set<FileChange> out;
   const auto add = [&](FileChange::Kind kind, const std::string& path, FileChange::When when) {
-    out.insert({kind, changed_file(read_path(path)), when});
+    const bool is_exact = version >= kEachFileChangeVersion && kind != FileChange::Kind::Removed &&
+                          (kind == FileChange::Kind::Emptied || !renamed.contains(path));
+    out.insert({kind, changed_file(read_path(path)), when, is_exact ? exact_file(path) : ""});
   };
   const std::array lists{&line.removed, &line.emptied, &line.shortened, &line.overwritten};
   for (std::size_t i = 0; i < lists.size(); ++i) {
@@ -132,14 +145,19 @@ void watch_late_repairs(ProcessCalls& process, const RunFaults& faults,
 }
 
 // The paths that are not temporary: a rename has replaced them, or they were synced twice.
-std::set<std::string> paths_in_use(const std::vector<ProcessCalls>& processes) {
+std::set<std::string> paths_in_use(const std::vector<ProcessCalls>& processes,
+                                   std::uint64_t version) {
   std::set<std::string> out;
   for (const ProcessCalls& process : processes) {
-    std::set<std::string> synced;  // since their last rename
+    std::set<std::string> synced;         // since their last rename
+    std::set<std::string> often_renamed;  // the records leave out some of their renames
     for (const RestartedCall& one : process.calls) {
       const std::vector<std::string>& paths = one.call.paths;
       if (one.fails || paths.empty()) continue;
       if (paths.size() > 1) synced.erase(paths.front());
+      if (paths.size() > 1 && one.repeats > 1 && version >= kEachFileChangeVersion)
+        often_renamed.insert(paths.front());
+      if (paths.size() == 1 && often_renamed.contains(paths.back())) continue;
       if (paths.size() > 1 || !synced.insert(paths.back()).second) out.insert(paths.back());
     }
   }
@@ -161,6 +179,10 @@ void mark_leftovers(ProcessCalls& process, const std::set<std::string>& in_use) 
       continue;
     const std::string file = changed_file(sync.call.paths.back());
     sync.of_leftovers.insert({{Kind::Shortened, file}, {Kind::Overwritten, file}});
+    for (const FileChange& change : sync.changes) {
+      if (sync.of_leftovers.contains({change.kind, change.file, change.when}))
+        sync.of_leftovers.insert(change);
+    }
     if (rename && *rename + 1 < process.calls.size())
       process.calls[*rename + 1].of_leftovers.insert({Kind::Removed, file});
   }
@@ -192,7 +214,8 @@ void repeat_removals_at_renames(ProcessCalls& process, const std::set<std::strin
 }
 
 // A change that is harmless in other recoveries may not be so after an earlier one, such as the
-// removal of a backup. After the start, most changes are those of operations.
+// removal of a backup. After the start, most changes are those of operations. Earlier changes to
+// similar files count as one, or their combinations would need too many cells.
 void add_earlier_changes(ProcessCalls& process) {
   std::set<FileChange> earlier;
   for (RestartedCall& one : process.calls) {
@@ -281,14 +304,17 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_d
     return version < kLateRepairsVersion ? path : without_random_words(path, part, observation);
   };
   std::vector<RestartedCall> out;
+  std::set<std::string> renamed;  // the targets so far
   const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& seen) {
     if (seen.part != part || seen.kind == record::PartLine::kNotIntercepted) return;
     power::NamedCall call{std::string(seen.point), {}};
     for (const std::string_view name : {seen.from, seen.subject}) {
       if (!name.empty()) call.paths.push_back(read_path(std::string(name)));
     }
+    if (!seen.from.empty() && !seen.fails) renamed.emplace(seen.subject);
     out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                   seen.fails, seen.repeats, changes_of(seen, read_path), seen.files_left_out});
+                   seen.fails, seen.repeats, changes_of(seen, read_path, renamed, version),
+                   seen.files_left_out});
   });
   if (!read) return read.error();
   return out;
@@ -309,16 +335,16 @@ std::set<std::string> shared_files(const std::string& part, const CallsByPart& a
 std::vector<ProcessCalls> restarted_processes(const std::string& part,
                                               const std::vector<RestartedCall>& recorded,
                                               const RunFaults& faults,
-                                              const Observation& observation,
-                                              bool tests_late_repairs) {
+                                              const Observation& observation, bool is_waived,
+                                              std::uint64_t version) {
   std::vector<ProcessCalls> out;
   for (const record::FaultLine* restart : restarts_of(faults, part)) {
     const record::FaultLine* next = next_fault(*restart, faults);
     out.push_back({*restart, next, calls_after(*restart, next, recorded)});
   }
-  const std::set<std::string> in_use = paths_in_use(out), reused = reused_files(recorded);
+  const std::set<std::string> in_use = paths_in_use(out, version), reused = reused_files(recorded);
   for (ProcessCalls& process : out) {
-    if (tests_late_repairs) {
+    if (version >= kLateRepairsVersion && !is_waived) {
       watch_late_repairs(process, faults, observation);
       mark_leftovers(process, in_use);
       repeat_removals_at_renames(process, reused);

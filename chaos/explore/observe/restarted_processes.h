@@ -37,6 +37,9 @@ struct FileChange {
   // of a later task does not stand for this one.
   enum class When : std::uint8_t { Just, Earlier, ByCall, Synced, Starting };
   When when = When::Just;
+  // The folder and name with their ids, which `file` leaves out, since two lasting files can differ
+  // only in those. Empty if they have no id, or if the file was removed or replaced.
+  std::string exact_file = {};
 
   [[nodiscard]] bool is_newly_empty() const {
     return kind == Kind::Emptied && when != When::Earlier;
@@ -105,7 +108,7 @@ using CallsByPart = std::map<std::string, std::vector<RestartedCall>>;
 // The result refers to `faults`.
 [[nodiscard]] std::vector<ProcessCalls> restarted_processes(
     const std::string& part, const std::vector<RestartedCall>& recorded, const RunFaults& faults,
-    const Observation& observation, bool tests_late_repairs);
+    const Observation& observation, bool is_waived, std::uint64_t version);
 
 // Those of `parts` whose calls the observing run intercepted, and this run did not.
 [[nodiscard]] Result<std::vector<std::string>> read_not_intercepted(

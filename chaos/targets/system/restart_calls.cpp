@@ -43,6 +43,7 @@ void RestartCalls::note_start() {
   ++starts_;
   entries_ = 0;
   seen_.clear();
+  found_.clear();
   repeated_.clear();
   files_.note_start();
 }
@@ -60,19 +61,40 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   const std::string old_name = without_ids(from) + " ";
   const std::string kind = call.name + " " + (fails ? old_name : "") + without_ids(path);
   const std::uint64_t earlier = seen_[kind]++;
-  // Half of the entries are kept for first calls.
-  if (earlier < (entries_ < kMostRestartCalls / 2 ? record::PartLine::kListedCalls : 1)) {
+  // Half of the entries are kept for first calls and new changes.
+  const bool is_listed =
+      earlier < (entries_ < kMostRestartCalls / 2 ? record::PartLine::kListedCalls : 1);
+  // A call that fails gets no kill, and a later repeat may get none. So their changes count for
+  // the next listed call too.
+  ChangedFiles changed = fails ? ChangedFiles{} : files_.take_changes(from, path, !is_listed);
+  if (note_changes(kind, path, changed) || is_listed) {
     repeated_.clear();
   } else if (const auto [entry, is_new] = repeated_.emplace(old_name + kind, calls_.size());
-             !is_new) {
+             is_new) {
+    // Otherwise a kill at any call of the series would seem to meet its first call's changes.
+    changed = {.files_left_out = changed.files_left_out};
+  } else {
     ++calls_[entry->second].repeats;
     return;
   }
   ++entries_;
-  calls_.push_back(
-      {call.name, from, path, at_us, entries_ > kMostRestartCalls, fails, earlier == 0 ? 0U : 1U});
-  // A call that fails gets no kill, so its changes count for the next one.
-  if (!fails) calls_.back().changed = files_.take_changes(from, path);
+  calls_.push_back({call.name, from, path, at_us, entries_ > kMostRestartCalls, fails,
+                    earlier == 0 ? 0U : 1U, std::move(changed)});
+}
+
+bool RestartCalls::note_changes(const std::string& kind, const std::string& path,
+                                const ChangedFiles& changed) {
+  bool is_new = false;
+  const auto add = [&](const std::string& how, const std::string& file) {
+    std::set<std::string>& similar = found_[how + " " + without_ids(file) + " at " + kind];
+    if (similar.size() < kMostSimilarFiles && similar.insert(file).second) is_new = true;
+  };
+  for (const std::string& file : changed.removed) add("removed", file);
+  for (const std::string& file : changed.emptied) add("emptied", file);
+  for (const std::string& file : changed.shortened) add("shortened", file);
+  for (const std::string& file : changed.overwritten) add("overwritten", file);
+  if (!changed.leaves_subject.empty()) add("leaves " + changed.leaves_subject, path);
+  return is_new;
 }
 
 std::vector<RestartCall> RestartCalls::take() {

@@ -91,7 +91,8 @@ void StoredFiles::compare_if_unknown(const std::string& kind, const std::string&
 void StoredFiles::compare(const std::string& path) {
   const std::uint64_t bytes = regular_file_bytes(path).value_or(0);
   const Content content{bytes, hash_of_ends(path, bytes)};
-  if (bytes > 0) compared_.emplace(path, File{content, content, content.hash});
+  const File file{content, content, content.hash};
+  if (bytes > 0) compared_.emplace(path, Versions{file, file});
 }
 
 std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {
@@ -114,17 +115,34 @@ std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {
   return size < last_size ? ContentLoss::Shortened : ContentLoss::Overwritten;
 }
 
-ChangedFiles StoredFiles::take_changes(const std::string& from, const std::string& to) {
+std::optional<ContentLoss> StoredFiles::Versions::update(const std::string& path, bool only_peeks) {
+  std::optional<ContentLoss> loss = peeked.update(path);
+  has_untaken_loss = has_untaken_loss || loss.has_value();
+  // Another thread may just have created a journal or a temporary file again.
+  if (was_missing && loss == ContentLoss::Emptied) loss.reset();
+  was_missing = was_missing || !peeked.last.bytes;
+  if (only_peeks) {
+    if (!has_untaken_loss) taken = peeked;
+    return loss;
+  }
+  has_untaken_loss = false;
+  const std::optional<ContentLoss> since_taken = taken.update(path);
+  peeked = taken;
+  return since_taken ? since_taken : loss;
+}
+
+ChangedFiles StoredFiles::take_changes(const std::string& from, const std::string& to,
+                                       bool only_peeks) {
   ChangedFiles out{.files_left_out = has_left_out_};
-  for (auto& [path, file] : compared_) {
-    const std::optional<ContentLoss> loss = file.update(path);
+  for (auto& [path, versions] : compared_) {
+    const std::optional<ContentLoss> loss = versions.update(path, only_peeks);
     if (loss == ContentLoss::Removed) out.removed.push_back(path);
     if (loss == ContentLoss::Emptied) out.emptied.push_back(path);
     if (loss == ContentLoss::Shortened) out.shortened.push_back(path);
     if (loss == ContentLoss::Overwritten) out.overwritten.push_back(path);
     if (path != to || from.empty()) continue;
     // On a copy: the rename may fail or get no kill, so the next call must list its effect too.
-    if (const auto coming = File(file).update(from))
+    if (const auto coming = File(versions.peeked).update(from))
       out.leaves_subject = record::loss_name(*coming);
   }
   return out;

@@ -41,7 +41,9 @@ class StoredFiles {
   // While the part has no process.
   void note_start();
   // Since the last call or start. Pass both names if the part is about to rename a file.
-  [[nodiscard]] ChangedFiles take_changes(const std::string& from = "", const std::string& to = "");
+  // With `only_peeks`, a change that lasts is reported again by the next call without it.
+  [[nodiscard]] ChangedFiles take_changes(const std::string& from = "", const std::string& to = "",
+                                          bool only_peeks = false);
 
  private:
   struct Content {
@@ -56,13 +58,21 @@ class StoredFiles {
     [[nodiscard]] std::optional<record::ContentLoss> update(const std::string& path);
   };
 
+  struct Versions {
+    File taken, peeked;  // before the first loss that was only peeked at, and at the last call
+    bool has_untaken_loss = false, was_missing = false;
+
+    [[nodiscard]] std::optional<record::ContentLoss> update(const std::string& path,
+                                                            bool only_peeks);
+  };
+
   void compare(const std::string& path);
   void keep_within_limit();
 
   std::map<std::string, std::deque<std::string>> paths_;  // by kind, the last used at the end
   std::size_t count_ = 0;                                 // of `paths_`
   bool has_left_out_ = false;
-  std::map<std::string, File> compared_;  // by path: those that had content to lose
+  std::map<std::string, Versions> compared_;  // by path: those that had content to lose
 };
 
 }  // namespace roulette::chaos::targets
