@@ -20,10 +20,8 @@ KILLS = 4
 
 class RenewKinds(Renewing, unittest.TestCase):
     def renewed(self, cluster):
-        draws = random.Random(25)
         cluster.pays("before")
-        kills = sum(self.killed_while_it_renews(cluster, draws) for _ in range(KILLS))
-        self.assertGreater(kills, 0)
+        self.kill_renewals(cluster, random.Random(25), KILLS)
         done = renew(cluster)
         self.assertEqual(done.returncode, 0, done.stderr)
         cluster.pays("with new shares")

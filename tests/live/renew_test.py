@@ -10,13 +10,15 @@ import random
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 
 import run_tool
 from paying_cluster import PayingCluster
 
 KILLS = 8
-LONGEST_S = 2.5  # of one that is killed; a whole one takes about 3 s
+LONGEST_S = 2.5  # longest delay before a kill, until a renewal has been timed
+MOST_MISSES = 20  # renewals that may end before their kill
 MOST_S = 120
 
 
@@ -44,19 +46,36 @@ class Renewing:
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(json.loads(done.stdout)["share_epoch"], epoch)
 
-    def killed_while_it_renews(self, cluster, draws):
+    def killed_while_it_renews(self, cluster, delay_s):
+        """False if `renew` succeeded before the delay was over."""
         with tempfile.TemporaryFile("w+") as log:
             process = subprocess.Popen([run_tool.TOOL, "renew", str(cluster.run)],
                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                                        stderr=log)
             try:
-                process.wait(draws.uniform(0.02, LONGEST_S))
+                process.wait(delay_s)
             except subprocess.TimeoutExpired:
                 process.kill()
-                return process.wait(10) != 0
+            code = process.wait(10)
             log.seek(0)
-            self.assertEqual(process.returncode, 0, log.read())
-        return False
+            self.assertIn(code, (0, -signal.SIGKILL), log.read())
+        return code != 0
+
+    def kill_renewals(self, cluster, draws, wanted):
+        """Kills `renew` at random moments, `wanted` times. A renewal's duration depends on the
+        machine, so a renewal that ends before its kill sets the longest delay for later kills. A
+        renewal that follows a kill does not set it, because it may only run the remaining steps."""
+        longest_s, kills, follows_kill = LONGEST_S, 0, False
+        for _ in range(wanted + MOST_MISSES):
+            began = time.monotonic()
+            killed = self.killed_while_it_renews(cluster, draws.uniform(0.01, 1) * longest_s)
+            if not killed and not follows_kill:
+                longest_s = time.monotonic() - began
+            kills += killed
+            if kills == wanted:
+                return
+            follows_kill = killed
+        self.fail(f"only {kills} of {wanted} kills came before `renew` ended")
 
     def epochs(self, cluster):
         return {cluster.config(f"signer-{i}").get("share_epoch", 1) for i in range(3)}
@@ -82,11 +101,9 @@ class Renewing:
 
 class Renew(Renewing, unittest.TestCase):
     def test_renewed(self):
-        draws = random.Random(24)
         with PayingCluster(self, "renew") as cluster:
             cluster.pays("before")
-            kills = sum(self.killed_while_it_renews(cluster, draws) for _ in range(KILLS))
-            self.assertGreater(kills, 0)
+            self.kill_renewals(cluster, random.Random(24), KILLS)
             cluster.pays("whatever was left half done")
             done = renew(cluster)
             self.assertEqual(done.returncode, 0, done.stderr)
