@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "chaos/base/text/padded_uuids.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/record/cell_result.h"
@@ -49,23 +50,66 @@ void AllRepairs::add(const RunRepairs& run) {
     place = std::min(place, *one.needed_kill);
   }
   for (const auto& [name, use] : run.names) {
-    NameUse& all = names_[name];
-    all = {all.calls + use.calls, all.changes + use.changes, use.is_known};
+    const auto [known, is_new] = names_.emplace(name, use);
+    if (is_new) continue;
+    NameUse& all = known->second;
+    all.calls += use.calls;
+    all.changes += use.changes;
+    all.runs += use.runs;
+    all.unnumbered.insert(use.unnumbered.begin(), use.unnumbered.end());
   }
 }
 
-// A temporary file is only synced or removed. file_pattern() has replaced those random names that
-// have several digits, so one of the two names may be a pattern.
-bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
+const NameUse* AllRepairs::use_of(const std::string& part, const std::string& name) const {
+  const auto found = names_.find({part, name});
+  return found == names_.end() ? nullptr : &found->second;
+}
+
+bool AllRepairs::is_one_of_many(const Repair& repair) const {
+  const NameUse* pattern = use_of(repair.part, repair.change.file);
+  const NameUse* path = use_of(repair.part, repair.change.path);
+  return pattern != nullptr && pattern->unnumbered.size() > kMostUnrelatedFiles &&
+         path != nullptr && path->runs == 1;
+}
+
+// For two files with the same pattern.
+bool AllRepairs::is_like(const FileChange& hit, const Repair& repair) const {
+  return repair.change.unnumbered.empty() || is_one_of_many(repair) ||
+         are_related(hit, repair.change);
+}
+
+// Runs that have different files can name the same one by a longer or shorter end of its path.
+bool AllRepairs::is_hit(const Repair& repair) const {
   const FileChange& seen = repair.change;
-  if (hit.kind != seen.kind || hit.when != seen.when) return false;
-  if (without_numbers(hit.file) == without_numbers(seen.file)) return true;
+  if (seen.path.empty()) return hit_.contains(repair);
+  const auto without_names = [](Repair one) {
+    one.change = {one.change.kind, one.change.file, one.change.when};
+    return one;
+  };
+  const Repair first = without_names(repair);
+  for (auto hit = hit_.lower_bound(first); hit != hit_.end() && without_names(*hit) == first;
+       ++hit) {
+    if (ends_in(hit->change.path, with_padded_uuids(seen.exact_file)) &&
+        is_like(hit->change, repair))
+      return true;
+  }
+  return false;
+}
+
+// A temporary file is only synced or removed. file_pattern() has replaced those random names that
+// have several digits, so either name may be a pattern.
+bool AllRepairs::are_temporary(const FileChange& hit, const Repair& repair) const {
+  const FileChange& seen = repair.change;
   const bool is_sync = seen.when == FileChange::When::Synced;
   if (!is_sync && seen.kind != FileChange::Kind::Removed) return false;
-  const auto is_random = [&](const std::string& file) {
-    const auto use = names_.find({repair.part, file});
-    return use != names_.end() && !use->second.is_lasting();
+  const auto is_random = [&](const std::string& name) {
+    const NameUse* use = use_of(repair.part, name);
+    return use != nullptr && !use->is_lasting();
   };
+  if (!seen.path.empty() && !hit.path.empty()) {
+    if (!(is_random(seen.path) || is_one_of_many(repair)) || !is_random(hit.path)) return false;
+    if (hit.file == seen.file && seen.file.find('*') != std::string::npos) return true;
+  }
   const auto fits = [&](const std::string& pattern, const std::string& file) {
     return is_random(file) && ::fnmatch(pattern.c_str(), file.c_str(), 0) == 0;
   };
@@ -73,6 +117,13 @@ bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
                             std::filesystem::path(seen.file).parent_path();
   return fits(hit.file, seen.file) || fits(seen.file, hit.file) ||
          (is_random(hit.file) && is_random(seen.file) && (is_sync || share_folder));
+}
+
+bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
+  const FileChange& seen = repair.change;
+  if (hit.kind != seen.kind || hit.when != seen.when) return false;
+  return (without_numbers(hit.file) == without_numbers(seen.file) && is_like(hit, repair)) ||
+         are_temporary(hit, repair);
 }
 
 bool AllRepairs::lacks_kill(const Repair& repair) const {

@@ -39,12 +39,17 @@ class AllRepairs {
  public:
   void add(const RunRepairs& run);
   [[nodiscard]] const std::set<Repair>& seen() const { return seen_; }
-  [[nodiscard]] bool is_hit(const Repair& repair) const { return hit_.contains(repair); }
+  [[nodiscard]] bool is_hit(const Repair& repair) const;
+  // Many unrelated files have its pattern, and no other run has its path. So its name is random.
+  [[nodiscard]] bool is_one_of_many(const Repair& repair) const;
   // It needs a kill, and none has hit it or the same change to a file with another number or
   // random name, nor the same change at another place if that will do. That prevents a pass.
   [[nodiscard]] bool lacks_kill(const Repair& repair) const;
 
  private:
+  [[nodiscard]] const NameUse* use_of(const std::string& part, const std::string& name) const;
+  [[nodiscard]] bool is_like(const FileChange& hit, const Repair& repair) const;
+  [[nodiscard]] bool are_temporary(const FileChange& hit, const Repair& repair) const;
   [[nodiscard]] bool stands_for(const FileChange& hit, const Repair& repair) const;
 
   std::set<Repair> seen_, hit_;

@@ -50,13 +50,12 @@ std::string kills_after(const Repair& repair) {
   const FileChange& change = repair.change;
   const std::string kills = kills_at({.point = repair.point, .occurrence = repair.occurrence});
   if (change.when == FileChange::When::Synced)
-    return kills + " where that call syncs " + change.file;
+    return kills + " where that call syncs " + shown_file(change);
   if (change.when == FileChange::When::Starting) return kills + ", before the part is ready";
   const char* when = change.when == FileChange::When::Earlier  ? " that had earlier "
                      : change.when == FileChange::When::ByCall ? " where that call has "
                                                                : " that has ";
-  return kills + when + std::string(loss_name(change.kind)) + " " +
-         (change.exact_file.empty() ? change.file : change.exact_file);
+  return kills + when + std::string(loss_name(change.kind)) + " " + shown_file(change);
 }
 
 std::vector<std::string> first_few(std::vector<std::string> sentences) {

@@ -15,6 +15,8 @@ tool_test(NAME "explore finds a crash in a repair that follows a usual sync" TIM
   SLOW COMMAND explore_recovery_test.py Recovery.test_flawed_later_repair)
 tool_test(NAME "explore finds a crash in a repair that follows many syncs and a similar repair"
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_hidden_repair)
+tool_test(NAME "explore finds a crash in the repair of a file whose name another folder has too"
+  TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_repair_of_equal_name)
 tool_test(NAME "explore passes a signer whose late repair uses temporary files" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_tidy_later_repair)
 tool_test(NAME "explore passes a signer that has a file with a UUID for each request" TIMEOUT 250

@@ -134,15 +134,20 @@ serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 
 # After a torn record, its third request empties the counter for the time of a usual sync. Before
-# that, it makes many such syncs, and does the same to a cache whose name differs only in a UUID.
+# that, it makes many such syncs, and does the same to a cache with a similar path.
 HIDING_SIGNER = """
 import hashlib, os, sys, threading
 sys.path.insert(0, sys.argv[1])
 from json_server import serve
 from toy_schemes import SCHEMES
 os.chdir(os.path.dirname(__file__))
-cache, counter, log = (os.open(name, os.O_RDWR | os.O_APPEND | os.O_CREAT) for name in (
-    "3f2504e0-4f89-41d3-9a0c-0305e82c3301", "7c9e6679-7425-40de-944b-e07fc1f90ae7", "log"))
+names = {
+    "hiding": ("3f2504e0-4f89-41d3-9a0c-0305e82c3301", "7c9e6679-7425-40de-944b-e07fc1f90ae7"),
+    "nested": ("cache/data/state", "nonces/data/state")}[sys.argv[3]]
+for name in names:
+    os.makedirs(os.path.dirname("./" + name), exist_ok=True)
+cache, counter, log = (
+    os.open(name, os.O_RDWR | os.O_APPEND | os.O_CREAT) for name in (*names, "log"))
 is_torn, requests, lock = os.read(counter, 1 << 20).endswith(b"("), 0, threading.Lock()
 os.write(cache, b"entry")
 os.fsync(cache)
@@ -226,10 +231,16 @@ class Recovery(unittest.TestCase):
         cell, = finding["cells"]
         self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
 
-    def test_hidden_repair(self):
-        finding, = self.explore("hiding", 1, HIDING_SIGNER)["findings"]
+    def assert_found_behind_cache(self, names):
+        finding, = self.explore(names, 1, HIDING_SIGNER)["findings"]
         cell, = finding["cells"]
         self.assertRegex(cell, r"signer\.fsync\(log\).*/signer\.fsync\(log\)\.before #13$")
+
+    def test_hidden_repair(self):
+        self.assert_found_behind_cache("hiding")
+
+    def test_repair_of_equal_name(self):
+        self.assert_found_behind_cache("nested")
 
     def test_tidy_later_repair(self):
         stated = self.explore("tidy-later", 0, REPAIRING_SIGNER)

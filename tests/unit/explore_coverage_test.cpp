@@ -1752,6 +1752,186 @@ TEST_CASE("a change in place to each of two similar files gets a kill, or is nam
         }) == (differs && !is_met));
 }
 
+TEST_CASE("a change to an unrelated file with the same pattern needs a kill of its own") {
+  const auto [first, second] =
+      GENERATE(table<std::string, std::string>({{"data/ledger_02.db", "data/nonce_01.db"},
+                                                {"data/ed25519.db", "data/secp256k1.db"},
+                                                {"a/data/x.db", "b/data/x.db"},
+                                                {"ba/data/x.db", "a/data/x.db"}}));
+  const std::string change = GENERATE("emptied", "shortened", "overwritten", "removed");
+  const bool is_replaced = GENERATE(false, true), is_older = GENERATE(false, true);
+  CAPTURE(first, change, is_replaced, is_older);
+  Planned planned{with_usual_sync()};
+  if (is_older) planned.state.version = kEachFileChangeVersion;
+  const FollowedRun run(planned, {kKillAtPayment});
+  const Sentences both{"/srv/" + first, "/srv/" + second};
+  for (const std::string& file : is_replaced ? both : kNoSentences)
+    run.file_call(50, "api", "rename", file.c_str(), "/new");
+  const auto repair = [&](std::int64_t rule, const Sentences& files) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    int repeats = 0;
+    for (const std::string& file : files)
+      run.call_after(105 + 100 * rule, "fsync", "/db", {{change, {file}}, {"repeats", repeats++}});
+  };
+  repair(0, both);
+  planned.add(run.follow_ups());
+  repair(1, {both.front()});
+  run.restart(2, "api", 207, "SIGKILL", "api.fsync(db).before");
+  const Cell last = run.finished().cells.back();
+  REQUIRE(prevents_a_pass(last) == !is_older);
+  if (is_older) return;
+  CHECK_THAT(last.result.id, Catch::Contains(change + " " + second.substr(0, 9)));
+  repair(3, both);
+  run.restart(4, "api", 407, "SIGKILL", "api.fsync(db).before");
+  CHECK(run.untried_recoveries() == kNoSentences);
+}
+
+TEST_CASE("an earlier change to one file does not stand for one to an unrelated file") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const auto recover = [&](std::int64_t rule, const char* removed) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.call_after(101 + 100 * rule, "fsync", "/index", {{"removed", {removed}}});
+    run.call_after(101 + 100 * rule, "fsync", "/db", {{"overwritten", {"/db"}}});
+  };
+  for (const std::int64_t rule : {0, 1}) recover(rule, "/backup_01.db");
+  planned.add(run.follow_ups());
+  const std::string met = GENERATE("/backup_02.db", "/cache_02.db");
+  recover(2, met.c_str());
+  run.restart(3, "api", 303, "SIGKILL", "api.fsync(db).before");
+  CHECK(lists(ids_in({run.finished().cells, {}}),
+              "(missing)/kills at api.fsync(db).before in a recovery that had earlier removed "
+              "backup_*.db") == (met == "/cache_02.db"));
+}
+
+TEST_CASE("a kill meets a change in a run that has other folders above the file") {
+  const auto run_with = [](const Sentences& paths, bool is_hit) {
+    const FileChange change = FileNames(paths, kUnrelatedFilesVersion)
+                                  .with_names({.file = changed_file(paths[0])}, paths[0], true);
+    const Repair repair{"api", "api.fsync(db).before", 1, change};
+    RunRepairs run{{{repair, {{}, change, KillPlace::OwnPass}}}, {}, {}};
+    if (is_hit) run.hit = {repair};
+    return run;
+  };
+  const std::string killed = GENERATE("a", "b");
+  const int with_both = GENERATE(1, 2, 3);  // a bit for each run
+  CAPTURE(killed, with_both);
+  Sentences first{"/first/a/data/x.db"}, second{"/second/" + killed + "/data/x.db"};
+  if ((with_both & 1) != 0) first.emplace_back("/first/b/data/x.db");
+  if ((with_both & 2) != 0) second.emplace_back("/second/c/data/x.db");
+  AllRepairs all;
+  all.add(run_with(first, false));
+  const Repair seen = *all.seen().begin();
+  all.add(run_with(second, true));
+  CHECK(all.is_hit(seen) == (killed == "a"));
+  CHECK(all.lacks_kill(seen) == (killed == "b"));
+}
+
+TEST_CASE("a kill meets the changes to many random names, but not to a lasting one among them") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const bool are_many = GENERATE(false, true), is_in_two_runs = GENERATE(false, true);
+  const std::size_t files = kMostUnrelatedFiles + (are_many ? 1 : 0);
+  CAPTURE(files, is_in_two_runs);
+  const auto recover = [&run](std::int64_t turn, const std::string& path) {
+    run.restart(0, "api", 101 + 100 * turn);
+    run.call_after(105 + 100 * turn, "fsync", "/db", {{"overwritten", {path}}});
+  };
+  const auto name = [](std::int64_t n) {
+    return "/orders/x7" + std::string(1, static_cast<char>('g' + n)) + "9.json";
+  };
+  const auto last = static_cast<std::int64_t>(files) - 1;
+  for (std::int64_t turn = 0; turn <= last; ++turn) recover(turn, name(turn));
+  planned.add(run.follow_ups());
+  recover(last + 1, name(last));
+  run.restart(2, "api", 207 + 100 * last, "SIGKILL", "api.fsync(db).before");
+  const Result<RunRepairs> repairs =
+      read_repairs(planned.scope, planned.service.workload, planned.state,
+                   planned.state.runs.back(), run.folder / "runs/2");
+  REQUIRE(repairs);
+  AllRepairs all;
+  all.add(*repairs);
+  if (is_in_two_runs) all.add({{}, {}, {{{"api", name(0)}, NameUse{.calls = 1}}}});
+  const auto lacking = static_cast<std::size_t>(
+      std::ranges::count_if(all.seen(), [&all](const Repair& one) { return all.lacks_kill(one); }));
+  const std::size_t lasting = is_in_two_runs ? 1 : 0;
+  CHECK(lacking == (are_many ? lasting : files - 1));
+}
+
+TEST_CASE("a clean-up of many random names gets a limited number of kills") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  for (char letter = 'g'; letter <= 'z'; ++letter)
+    run.call_after(
+        101, "fsync", "/db",
+        {{"removed", {std::string("/x7") + letter + "9"}}, {"repeats", letter == 'g' ? 0 : 1}});
+  CHECK(run.follow_ups().cells.size() == kMostUnrelatedFiles + 1);
+}
+
+TEST_CASE("the kills at a temporary file do not depend on whether its name looks random") {
+  const std::int64_t after_s = GENERATE(0, 4);
+  const std::string end = GENERATE("", ".tmp");
+  chaos::experiment::Prng prng(1);
+  const auto temporary_name = [&] {  // as Python's tempfile makes them
+    std::string name = "/data/tmp";
+    for (int i = 0; i < 8; ++i) name += "abcdefghijklmnopqrstuvwxyz0123456789_"[prng.below(37)];
+    return name + end;
+  };
+  const std::string point = after_s == 0 ? "api.fsync.before" : "api.rename(counter).before";
+  const Planned start{with_usual_sync()};
+  std::set<Sentences> plans;
+  for (int attempt = 0; attempt < 20; ++attempt) {
+    Planned planned = start;
+    const FollowedRun run(planned, {kKillAtPayment});
+    std::string left = temporary_name();
+    const auto recover = [&](std::int64_t rule) {
+      const std::int64_t at_s = 101 + 100 * rule + after_s;
+      const std::string name = temporary_name();
+      run.restart(rule, "api", 101 + 100 * rule);
+      if (after_s > 0) run.file_call(at_s, "api", "fsync", "/db");
+      run.call_after(at_s, "fsync", name.c_str(), {{"removed", {std::exchange(left, name)}}});
+      run.file_call(at_s, "api", "rename", "/data/counter", name.c_str());
+    };
+    for (int i = 0; i < 3; ++i) recover(i);
+    const CellPlan plan = run.follow_ups();
+    plans.insert(ids_in(plan));
+    planned.add(plan);
+    const auto has_gap = [&] {
+      return std::ranges::any_of(ids_in({run.finished().cells, {}}), [&](const std::string& id) {
+        return id.starts_with("(missing)/kills at " + point);
+      });
+    };
+    REQUIRE(has_gap());
+    const Sentences& cells = planned.state.runs.back().cells;
+    const auto cell = std::ranges::find_if(cells, [&](auto& id) { return id.ends_with(point); });
+    REQUIRE(cell != cells.end());
+    planned.state.runs.back().cells = {kKillAtPayment, *cell};
+    recover(3);
+    run.restart(2, "api", 403 + after_s, "SIGKILL", point.c_str());
+    CAPTURE(attempt, point, ids_in({run.finished().cells, {}}).back());
+    CHECK_FALSE(has_gap());
+  }
+  CHECK(plans.size() == 1);
+}
+
+TEST_CASE("a reused temporary file does not excuse a change to another file with its pattern") {
+  Planned planned{with_usual_sync()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string changed = GENERATE("/data/new_01", "/data/nonce_01");
+  const bool is_removed = GENERATE(false, true);
+  CAPTURE(changed, is_removed);
+  run.restart(0, "api", 101);
+  run.file_call(105, "api", "fsync", "/db");
+  run.call_after(105, "fsync", "/data/new_01",
+                 {{"shortened", is_removed ? kNoSentences : Sentences{changed}}});
+  run.file_call(105, "api", "rename", "/index", "/data/new_01");
+  run.call_after(105, "fsync", "/db",
+                 {{"removed", is_removed ? Sentences{changed} : kNoSentences}, {"repeats", 1}});
+  planned.add(run.follow_ups());
+  CHECK(prevents_a_pass(run.finished().cells.back()) == (changed == "/data/nonce_01"));
+}
+
 TEST_CASE("a similar file that a kill has met does not take the cells of one that it missed") {
   Planned planned{with_usual_sync()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});

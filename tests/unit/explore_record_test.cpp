@@ -149,7 +149,7 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
     const char* message;
   };
   for (const Damage& damage : std::vector<Damage>{
-           {"/version", 11, "version must be 1 to 10"},
+           {"/version", 12, "version must be 1 to 11"},
            {"/verdict", "pass", "verdict must be fail"},
            {"/extra", 1, "extra is not a known key"},
            {"/used_s", -1, "used_s must be a number"},

@@ -2,4 +2,4 @@
 chaos_module(diagram.cpp irreversible.cpp observation.cpp observation_json.cpp passes.cpp
   point_names.cpp recovery.cpp selection.cpp traffic.cpp
   folding.cpp hand_overs.cpp provoked.cpp recovery_calls.cpp restarted_processes.cpp
-  split_points.cpp stalls.cpp)
+  file_change.cpp split_points.cpp stalls.cpp)

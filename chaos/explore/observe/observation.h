@@ -36,6 +36,8 @@ inline constexpr std::uint64_t kAllRepairsVersion = 8;
 inline constexpr std::uint64_t kLateRepairsVersion = 9;
 // The first that also kills after changes at a ninth call, and after those to each similar file.
 inline constexpr std::uint64_t kEachFileChangeVersion = 10;
+// The first that tells files apart by their whole path, and random names by their use.
+inline constexpr std::uint64_t kUnrelatedFilesVersion = 11;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 

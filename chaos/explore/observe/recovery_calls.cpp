@@ -47,7 +47,7 @@ std::set<FileChange> changes_met_by(const record::FaultLine& fault, const Proces
   if (!point || one == nullptr) return {};
   if (point->filter.empty() && process.has_started_at(one->at_us)) return {};
   std::set<FileChange> out = one->changes;
-  if (point->filter.empty()) out.insert(synced_file(one->call));
+  if (point->filter.empty()) out.insert(one->subject);
   // A start's last calls can race with the probe.
   if (follows_closely(process.restart.ready_us.value_or(one->at_us), one->at_us))
     out.insert(before_ready());
@@ -57,9 +57,14 @@ std::set<FileChange> changes_met_by(const record::FaultLine& fault, const Proces
 void count_names(const std::string& part, const ProcessCalls& process,
                  const Observation& observation, NameUses& out) {
   std::set<std::string> called, changed;
+  const auto note = [&](const FileChange& file, std::set<std::string>& names) {
+    names.insert(file.file);
+    if (!file.path.empty()) names.insert(file.path);
+    if (!file.unnumbered.empty()) out[{part, file.file}].unnumbered.insert(file.unnumbered);
+  };
   for (const RestartedCall& one : process.calls) {
-    called.insert(synced_file(one.call).file);
-    for (const FileChange& change : one.changes) changed.insert(change.file);
+    note(one.subject, called);
+    for (const FileChange& change : one.changes) note(change, changed);
   }
   const auto use_of = [&](const std::string& file) -> NameUse& {
     const auto is_observed = [&](const char* call) {
@@ -116,8 +121,9 @@ class Filters {
     if (!names_folders) return;
     for (const ProcessCalls& process : processes) {
       for (const RestartedCall& one : process.calls) {
-        if (process.may_repair_at(one.at_us))
-          folders_[by_name(one.call)][with_folder(one.call)].insert(&process);
+        if (!process.may_repair_at(one.at_us)) continue;
+        folders_[by_name(one.call)][with_folder(one.call)].insert(&process);
+        users_[unnumbered_name(one)].insert(&process);
       }
     }
   }
@@ -133,15 +139,26 @@ class Filters {
                                                                       : by_name(call);
   }
 
-  // Whether several recoveries have used a file of this name.
-  [[nodiscard]] bool is_lasting(const power::NamedCall& call) const {
+  // Whether several recoveries have used a file with the pattern of this one.
+  [[nodiscard]] bool has_lasting_pattern(const power::NamedCall& call) const {
     const auto folders = folders_.find(by_name(call));
     return folders != folders_.end() && std::ranges::any_of(folders->second, [](const auto& one) {
              return one.second.size() > 1;
            });
   }
 
+  // Only some random names look like ids and share a pattern. If those got another point than the
+  // rest, chance would decide whether a kill meets the changes that their calls find.
+  [[nodiscard]] bool is_lasting(const RestartedCall& one) const {
+    const auto users = users_.find(unnumbered_name(one));
+    return has_lasting_pattern(one.call) && users != users_.end() && users->second.size() > 1;
+  }
+
  private:
+  // The same for all files before kUnrelatedFilesVersion.
+  static std::string unnumbered_name(const RestartedCall& one) {
+    return std::filesystem::path(one.subject.unnumbered).filename();
+  }
   [[nodiscard]] std::string by_name(const power::NamedCall& call) const {
     const std::string wide = wide_filter(call);
     return fixed_.contains(wide) ? own_filter(call) : wide;
@@ -155,6 +172,7 @@ class Filters {
   std::set<std::string> fixed_;
   // The processes that used each folder, by the filter without it and then with it.
   std::map<std::string, std::map<std::string, std::set<const ProcessCalls*>>> folders_;
+  std::map<std::string, std::set<const ProcessCalls*>> users_;  // by unnumbered_name()
 };
 
 // Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
@@ -250,7 +268,8 @@ bool is_unusual_call(const power::NamedCall& call, const std::optional<std::stri
   const auto is_random = [](const std::filesystem::path& filter) {
     return filter.filename().string().starts_with('*');
   };
-  return !usual || (is_random(*usual) && filters.is_lasting(call) && !is_random(filters.of(call)));
+  return !usual ||
+         (is_random(*usual) && filters.has_lasting_pattern(call) && !is_random(filters.of(call)));
 }
 
 // Why a call may belong to a repair, even if its part is ready.
@@ -275,7 +294,7 @@ std::vector<RepairSigns> repair_signs(const ProcessCalls& process, const Filters
         {&observation.steps, &observation.background}, process.restart.victim, one.call);
     signs.is_unusual = is_unusual_call(one.call, usual, filters);
     const std::string point =
-        one.call.name + " " + (usual && !signs.is_unusual ? *usual : synced_file(one.call).file);
+        one.call.name + " " + (usual && !signs.is_unusual ? *usual : one.subject.file);
     for (const FileChange& change : one.changes) {
       if (change.when != FileChange::When::Earlier && !one.of_leftovers.contains(change) &&
           made.emplace(change.is_newly_empty() ? point : "", change).second)
@@ -394,7 +413,7 @@ class PartSightings {
                             std::vector<RepairSigns>& signs) const {
     const RestartedCall& one = process.calls[i];
     if (!signs[i].is_unusual || one.call.name != "fsync" || process.is_early(one.at_us) ||
-        filters_.is_lasting(one.call))
+        filters_.is_lasting(one))
       return;
     if (!process.is_killed_at(one)) {
       const std::optional<std::size_t> rename = process.rename_after(i);
@@ -411,7 +430,7 @@ class PartSightings {
   [[nodiscard]] std::string filter_of(const RestartedCall& one,
                                       const std::optional<std::string>& usual,
                                       bool is_early) const {
-    if (filters_.is_lasting(one.call)) return filters_.of(one.call);
+    if (filters_.is_lasting(one)) return filters_.of(one.call);
     if (usual) return *usual;
     const bool finds_empty_file = std::ranges::any_of(one.changes, [](const FileChange& change) {
       return change.kind == FileChange::Kind::Emptied && change.when == FileChange::When::Just;
@@ -445,7 +464,7 @@ class PartSightings {
   void add_start_call(std::size_t rule, const RestartedCall& one, const std::string& filter,
                       Sightings& seen) const {
     std::set<FileChange> changes = one.changes;
-    if (tests_whole_start_ && filter.empty()) changes.insert(synced_file(one.call));
+    if (tests_whole_start_ && filter.empty()) changes.insert(one.subject);
     for (const FileChange& change : changes) {
       if (one.of_leftovers.contains(change)) continue;
       seen.rules_by_change[change].insert(rule);

@@ -63,11 +63,14 @@ struct CallAfterChange {
 // syncs it, and at most one removes it.
 struct NameUse {
   std::size_t calls = 0, changes = 0;
-  bool is_known = false;  // the observation has it, or it stands for all files
+  bool is_known = false;                  // the observation has it, or it stands for all files
+  std::size_t runs = 1;                   // that have the name
+  std::set<std::string> unnumbered = {};  // those of the files with this pattern
 
   [[nodiscard]] bool is_lasting() const { return is_known || calls > 1 || changes > 1; }
 };
-using NameUses = std::map<std::pair<std::string, std::string>, NameUse>;  // by part and file
+// By part, and by both FileChange::file and FileChange::path.
+using NameUses = std::map<std::pair<std::string, std::string>, NameUse>;
 
 struct RecoveryCalls {
   std::vector<ProvokedStep> steps;

@@ -2,7 +2,6 @@
 #include "chaos/explore/observe/restarted_processes.h"
 
 #include <array>
-#include <filesystem>
 #include <limits>
 #include <map>
 #include <utility>
@@ -10,7 +9,6 @@
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/text/padded_uuids.h"
 #include "chaos/experiment/part_plan.h"
-#include "chaos/explore/observe/point_names.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/record/system_files.h"
 
@@ -39,11 +37,6 @@ Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
   });
 }
 
-std::string changed_file(const std::string& path) {
-  const std::string name = file_pattern(path, true);
-  return name.find('/') == std::string::npos ? in_folder(path, name) : name;
-}
-
 // No later run has a random UUID again, so no cell could wait for a word in it. An observed point
 // keeps such a word only if the name lasts, and then it must still match.
 std::string without_random_words(const std::string& path, const std::string& part,
@@ -56,23 +49,28 @@ std::string without_random_words(const std::string& path, const std::string& par
   return padded != path && is_matched_alike("fsync") && is_matched_alike("rename") ? padded : path;
 }
 
-// Empty if neither name has an id.
-std::string exact_file(const std::filesystem::path& path) {
-  const std::filesystem::path folder = path.parent_path().filename();
-  const bool has_id =
-      (file_pattern(folder) + file_pattern(path.filename(), true)).find('*') != std::string::npos;
-  return has_id ? (folder / path.filename()).string() : "";
+Result<FileNames> read_file_names(const std::string& run_dir, const std::string& part,
+                                  std::uint64_t version) {
+  std::vector<std::string> paths;
+  const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& line) {
+    if (line.part != part) return;
+    paths.emplace_back(line.subject);
+    for (const auto* list : {&line.removed, &line.emptied, &line.shortened, &line.overwritten})
+      paths.insert(paths.end(), list->begin(), list->end());
+  });
+  if (!read) return read.error();
+  return FileNames(paths, version);
 }
 
-// Each operation may replace or remove a file of its own, and those are not told apart.
+// Each operation may replace or remove a numbered file of its own, and those are not told apart.
 template <class ReadPath>
 std::set<FileChange> changes_of(const record::PartLine& line, const ReadPath& read_path,
-                                const std::set<std::string>& renamed, std::uint64_t version) {
+                                const std::set<std::string>& renamed, const FileNames& names) {
   std::set<FileChange> out;
   const auto add = [&](FileChange::Kind kind, const std::string& path, FileChange::When when) {
-    const bool is_exact = version >= kEachFileChangeVersion && kind != FileChange::Kind::Removed &&
-                          (kind == FileChange::Kind::Emptied || !renamed.contains(path));
-    out.insert({kind, changed_file(read_path(path)), when, is_exact ? exact_file(path) : ""});
+    const bool is_in_place = kind != FileChange::Kind::Removed &&
+                             (kind == FileChange::Kind::Emptied || !renamed.contains(path));
+    out.insert(names.with_names({kind, changed_file(read_path(path)), when}, path, is_in_place));
   };
   const std::array lists{&line.removed, &line.emptied, &line.shortened, &line.overwritten};
   for (std::size_t i = 0; i < lists.size(); ++i) {
@@ -82,6 +80,19 @@ std::set<FileChange> changes_of(const record::PartLine& line, const ReadPath& re
       add(kind, std::string(line.subject), FileChange::When::ByCall);
   }
   return out;
+}
+
+FileChange subject_of(const record::PartLine& line, const power::NamedCall& call,
+                      const FileNames& names) {
+  if (call.paths.empty()) return {.file = kAllFiles, .when = FileChange::When::Synced};
+  return names.with_names(
+      {.file = changed_file(call.paths.back()), .when = FileChange::When::Synced},
+      std::string(line.subject), false);
+}
+
+// Before kUnrelatedFilesVersion, that of each file with the same pattern.
+const std::string& identity(const FileChange& change) {
+  return change.path.empty() ? change.file : change.path;
 }
 
 // The faults after which the part was started again. Those of a probe do not count, since each
@@ -177,23 +188,26 @@ void mark_leftovers(ProcessCalls& process, const std::set<std::string>& in_use) 
     if (!(rename || is_cut_short) || in_use.contains(sync.call.paths.back()) ||
         sync.at_us <= process.restart.ready_us.value_or(kNeverUs))
       continue;
-    const std::string file = changed_file(sync.call.paths.back());
-    sync.of_leftovers.insert({{Kind::Shortened, file}, {Kind::Overwritten, file}});
-    for (const FileChange& change : sync.changes) {
-      if (sync.of_leftovers.contains({change.kind, change.file, change.when}))
-        sync.of_leftovers.insert(change);
-    }
+    const auto mark = [&sync](RestartedCall& one, Kind kind) {
+      for (const FileChange& change : one.changes) {
+        if (change.kind == kind && change.when == FileChange::When::Just &&
+            identity(change) == identity(sync.subject))
+          one.of_leftovers.insert(change);
+      }
+    };
+    mark(sync, Kind::Shortened);
+    mark(sync, Kind::Overwritten);
     if (rename && *rename + 1 < process.calls.size())
-      process.calls[*rename + 1].of_leftovers.insert({Kind::Removed, file});
+      mark(process.calls[*rename + 1], Kind::Removed);
   }
 }
 
-// As FileChange names them. Unlike a random name, such a path may be created again.
+// By identity(). Unlike a random name, such a path may be created again.
 std::set<std::string> reused_files(const std::vector<RestartedCall>& calls) {
   std::set<std::string> paths, out;
   for (const RestartedCall& one : calls) {
     if (!one.call.paths.empty() && !paths.insert(one.call.paths.back()).second)
-      out.insert(changed_file(one.call.paths.back()));
+      out.insert(identity(one.subject));
   }
   return out;
 }
@@ -207,15 +221,28 @@ void repeat_removals_at_renames(ProcessCalls& process, const std::set<std::strin
     if (process.is_early(sync.at_us) || process.rename_after(i - 1) != i) continue;
     for (const FileChange& change : sync.changes) {
       if (change.kind == FileChange::Kind::Removed && !sync.of_leftovers.contains(change) &&
-          !reused.contains(change.file))
+          !reused.contains(identity(change)))
         rename.changes.insert(change);
+    }
+  }
+}
+
+// A process may clean up any number of files with random names.
+void join_many_files(ProcessCalls& process) {
+  std::map<std::pair<FileChange::Kind, std::string>, std::set<std::string>> names;
+  for (RestartedCall& one : process.calls) {
+    for (FileChange change : std::exchange(one.changes, {})) {
+      std::set<std::string>& known = names[{change.kind, change.file}];
+      if (known.size() < kMostUnrelatedFiles) known.insert(change.unnumbered);
+      if (!known.contains(change.unnumbered)) change.unnumbered.clear();
+      one.changes.insert(std::move(change));
     }
   }
 }
 
 // A change that is harmless in other recoveries may not be so after an earlier one, such as the
 // removal of a backup. After the start, most changes are those of operations. Earlier changes to
-// similar files count as one, or their combinations would need too many cells.
+// numbered files count as one, or their combinations would need too many cells.
 void add_earlier_changes(ProcessCalls& process) {
   std::set<FileChange> earlier;
   for (RestartedCall& one : process.calls) {
@@ -232,7 +259,8 @@ void add_earlier_changes(ProcessCalls& process) {
     one.changes.insert(earlier.begin(), earlier.end());
     for (const FileChange& change : own) {
       if (!one.of_leftovers.contains(change))
-        earlier.insert({change.kind, change.file, FileChange::When::Earlier});
+        earlier.insert({change.kind, change.file, FileChange::When::Earlier, "", change.unnumbered,
+                        change.path});
     }
   }
 }
@@ -275,11 +303,6 @@ bool is_crash(const record::FaultLine& fault) {
   return kind != nullptr && kind->effect == fault::FaultEffect::Kills;
 }
 
-FileChange synced_file(const power::NamedCall& call) {
-  return {.file = call.paths.empty() ? kAllFiles : changed_file(call.paths.back()),
-          .when = FileChange::When::Synced};
-}
-
 std::optional<std::string> usual_filter(std::initializer_list<const std::vector<Step>*> lists,
                                         const std::string& part, power::NamedCall call) {
   if (call.paths.size() > 1) call.paths.erase(call.paths.begin());
@@ -303,6 +326,8 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_d
   const auto read_path = [&](const std::string& path) {
     return version < kLateRepairsVersion ? path : without_random_words(path, part, observation);
   };
+  const Result<FileNames> names = read_file_names(run_dir, part, version);
+  if (!names) return names.error();
   std::vector<RestartedCall> out;
   std::set<std::string> renamed;  // the targets so far
   const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& seen) {
@@ -312,9 +337,9 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_d
       if (!name.empty()) call.paths.push_back(read_path(std::string(name)));
     }
     if (!seen.from.empty() && !seen.fails) renamed.emplace(seen.subject);
-    out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                   seen.fails, seen.repeats, changes_of(seen, read_path, renamed, version),
-                   seen.files_left_out});
+    out.push_back({call, seen.at_us, seen.kind == record::PartLine::kRestartLimit, seen.fails,
+                   seen.repeats, changes_of(seen, read_path, renamed, *names), seen.files_left_out,
+                   subject_of(seen, call, *names)});
   });
   if (!read) return read.error();
   return out;
@@ -344,6 +369,7 @@ std::vector<ProcessCalls> restarted_processes(const std::string& part,
   }
   const std::set<std::string> in_use = paths_in_use(out, version), reused = reused_files(recorded);
   for (ProcessCalls& process : out) {
+    join_many_files(process);
     if (version >= kLateRepairsVersion && !is_waived) {
       watch_late_repairs(process, faults, observation);
       mark_leftovers(process, in_use);

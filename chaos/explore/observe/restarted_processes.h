@@ -14,38 +14,18 @@
 #include <vector>
 
 #include "chaos/base/power/named_call.h"
+#include "chaos/explore/observe/file_change.h"
 #include "chaos/explore/observe/passes.h"
-#include "chaos/record/content_loss.h"
 #include "chaos/record/fault_line.h"
 
 namespace roulette::chaos::explore {
 
 inline constexpr char kAllFiles[] = "all files";  // what sync() and syncfs() sync
+// Of the files with one FileChange::file. If more differ in `unnumbered`, they may be random.
+inline constexpr std::size_t kMostUnrelatedFiles = 8;
 
 // The calls of a repair follow each other closely, unlike those of a timer.
 [[nodiscard]] bool follows_closely(std::int64_t earlier_us, std::int64_t at_us);
-
-// How a recovery has changed what an earlier process had stored.
-struct FileChange {
-  using Kind = record::ContentLoss;
-  Kind kind = Kind::Removed;
-  std::string file;  // see in_folder()
-  // Just: since the previous call. Earlier: before that call. ByCall: by this call, a rename.
-  // Synced: no change is known, and `kind` means nothing. This call syncs the file, and a trigger
-  // can name the call only by its number, which another sync may have in another recovery.
-  // Starting: no change either, and no file. The part is not ready yet, so a kill at the same call
-  // of a later task does not stand for this one.
-  enum class When : std::uint8_t { Just, Earlier, ByCall, Synced, Starting };
-  When when = When::Just;
-  // The folder and name with their ids, which `file` leaves out, since two lasting files can differ
-  // only in those. Empty if they have no id, or if the file was removed or replaced.
-  std::string exact_file = {};
-
-  [[nodiscard]] bool is_newly_empty() const {
-    return kind == Kind::Emptied && when != When::Earlier;
-  }
-  auto operator<=>(const FileChange&) const = default;
-};
 
 using RunFaults = std::vector<record::FaultLine>;
 
@@ -56,6 +36,7 @@ struct RestartedCall {
   std::uint64_t repeats = 0;  // see record::PartLine
   std::set<FileChange> changes = {};
   bool files_left_out = false;
+  FileChange subject = {};                 // its own file, as FileChange::When::Synced
   std::set<FileChange> of_leftovers = {};  // these need no kill, if `changes` has them
 };
 
@@ -88,7 +69,6 @@ struct ProcessCalls {
 };
 
 [[nodiscard]] bool is_crash(const record::FaultLine& fault);
-[[nodiscard]] FileChange synced_file(const power::NamedCall& call);
 
 // The narrowest under which these steps have such a call. Unlike a filter that is made from one
 // name, it is known to match again.
