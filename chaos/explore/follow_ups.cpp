@@ -90,7 +90,8 @@ void join_similar_files(RepairCalls& seen, const AllRepairs& all) {
   for (auto one = seen.begin(); one != seen.end();) {
     std::pair similar(one->first, all.lacks_kill(one->first));
     similar.first.change.exact_file.clear();
-    if (!similar.second || all.is_one_of_many(one->first)) similar.first.change.unnumbered.clear();
+    if (!similar.second || all.is_one_of_many(one->first))
+      similar.first.whole_path = similar.first.change.unnumbered = "";
     std::vector<Cell>& own = one->second.second;
     if (all.is_hit(one->first) || firsts.emplace(similar, &own).second) {
       ++one;

@@ -21,6 +21,11 @@ std::string without_numbers(const std::string& file) {
   return std::filesystem::path(file).replace_filename(file_pattern(file)).string();
 }
 
+Repair repair_at(const std::string& part, const CellTrigger& at, const FileChange& change) {
+  return {part, at.point, at.occurrence, change,
+          change.unnumbered.empty() ? "" : unnumbered_path(change.path)};
+}
+
 }  // namespace
 
 RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
@@ -28,15 +33,15 @@ RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
   out.names = calls.names;
   for (const CallAfterChange& one : calls.after_changes) {
     const Step& step = one.call.step;
-    out.seen.emplace(Repair{step.via, step.point, step.occurrence, one.change}, one);
+    out.seen.emplace(
+        repair_at(step.via, {.point = step.point, .occurrence = step.occurrence}, one.change), one);
   }
   for (const auto& [rule, changes] : calls.changes_at_faults) {
     if (rule >= rules.size() || !rules[rule].during_recovery) continue;
     const CellTrigger at = rules[rule].trigger.value_or(CellTrigger{});
     const auto point = experiment::parse_call_point(at.point);
     if (!point) continue;
-    for (const FileChange& change : changes)
-      out.hit.insert({point->part, at.point, at.occurrence, change});
+    for (const FileChange& change : changes) out.hit.insert(repair_at(point->part, at, change));
   }
   return out;
 }
@@ -52,6 +57,7 @@ void AllRepairs::add(const RunRepairs& run) {
   for (const auto& [name, use] : run.names) {
     const auto [known, is_new] = names_.emplace(name, use);
     if (is_new) continue;
+    if (name.second.starts_with('/')) with_fixed_folders_.insert(name.first);
     NameUse& all = known->second;
     all.calls += use.calls;
     all.changes += use.changes;
@@ -72,25 +78,26 @@ bool AllRepairs::is_one_of_many(const Repair& repair) const {
          path != nullptr && path->runs == 1;
 }
 
-// For two files with the same pattern.
-bool AllRepairs::is_like(const FileChange& hit, const Repair& repair) const {
-  return repair.change.unnumbered.empty() || is_one_of_many(repair) ||
-         are_related(hit, repair.change);
+// For two files with the same pattern. A part may get a new data folder in each run.
+bool AllRepairs::is_like(const Repair& hit, const Repair& repair) const {
+  if (repair.change.unnumbered.empty() || is_one_of_many(repair)) return true;
+  return with_fixed_folders_.contains(repair.part)
+             ? unnumbered_path(hit.change.path) == repair.whole_path
+             : have_like_ends(hit.change, repair.change);
 }
 
 // Runs that have different files can name the same one by a longer or shorter end of its path.
 bool AllRepairs::is_hit(const Repair& repair) const {
   const FileChange& seen = repair.change;
   if (seen.path.empty()) return hit_.contains(repair);
-  const auto without_names = [](Repair one) {
-    one.change = {one.change.kind, one.change.file, one.change.when};
-    return one;
+  const auto without_names = [](const Repair& one) {
+    return Repair{
+        one.part, one.point, one.occurrence, {one.change.kind, one.change.file, one.change.when}};
   };
   const Repair first = without_names(repair);
   for (auto hit = hit_.lower_bound(first); hit != hit_.end() && without_names(*hit) == first;
        ++hit) {
-    if (ends_in(hit->change.path, with_padded_uuids(seen.exact_file)) &&
-        is_like(hit->change, repair))
+    if (ends_in(hit->change.path, with_padded_uuids(seen.exact_file)) && is_like(*hit, repair))
       return true;
   }
   return false;
@@ -119,11 +126,11 @@ bool AllRepairs::are_temporary(const FileChange& hit, const Repair& repair) cons
          (is_random(hit.file) && is_random(seen.file) && (is_sync || share_folder));
 }
 
-bool AllRepairs::stands_for(const FileChange& hit, const Repair& repair) const {
-  const FileChange& seen = repair.change;
-  if (hit.kind != seen.kind || hit.when != seen.when) return false;
-  return (without_numbers(hit.file) == without_numbers(seen.file) && is_like(hit, repair)) ||
-         are_temporary(hit, repair);
+bool AllRepairs::stands_for(const Repair& hit, const Repair& repair) const {
+  const FileChange &met = hit.change, &seen = repair.change;
+  if (met.kind != seen.kind || met.when != seen.when) return false;
+  return (without_numbers(met.file) == without_numbers(seen.file) && is_like(hit, repair)) ||
+         are_temporary(met, repair);
 }
 
 bool AllRepairs::lacks_kill(const Repair& repair) const {
@@ -134,7 +141,7 @@ bool AllRepairs::lacks_kill(const Repair& repair) const {
   for (auto hit = hit_.lower_bound({repair.part, at_any_call ? "" : repair.point, 0, {}});
        hit != hit_.end() && hit->part == repair.part && (at_any_call || hit->point == repair.point);
        ++hit) {
-    if ((at_any_pass || hit->occurrence == repair.occurrence) && stands_for(hit->change, repair))
+    if ((at_any_pass || hit->occurrence == repair.occurrence) && stands_for(*hit, repair))
       return false;
   }
   return true;

@@ -21,6 +21,8 @@ struct Repair {
   std::string part, point;
   std::uint32_t occurrence = 1;
   FileChange change;
+  // Of FileChange::unnumbered, which can be equal for two files if no run has recorded both.
+  std::string whole_path = {};
 
   auto operator<=>(const Repair&) const = default;
 };
@@ -48,13 +50,14 @@ class AllRepairs {
 
  private:
   [[nodiscard]] const NameUse* use_of(const std::string& part, const std::string& name) const;
-  [[nodiscard]] bool is_like(const FileChange& hit, const Repair& repair) const;
+  [[nodiscard]] bool is_like(const Repair& hit, const Repair& repair) const;
   [[nodiscard]] bool are_temporary(const FileChange& hit, const Repair& repair) const;
-  [[nodiscard]] bool stands_for(const FileChange& hit, const Repair& repair) const;
+  [[nodiscard]] bool stands_for(const Repair& hit, const Repair& repair) const;
 
   std::set<Repair> seen_, hit_;
   std::map<Repair, KillPlace> needed_;
   NameUses names_;
+  std::set<std::string> with_fixed_folders_;  // the parts that have used a path in several runs
 };
 
 // For the reason of a gap: how the file waives the repairs of this part.

@@ -18,6 +18,7 @@
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/follow_ups.h"
+#include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
@@ -1804,24 +1805,28 @@ TEST_CASE("an earlier change to one file does not stand for one to an unrelated 
               "backup_*.db") == (met == "/cache_02.db"));
 }
 
-TEST_CASE("a kill meets a change in a run that has other folders above the file") {
+TEST_CASE("a kill meets a change of another run, even if their data folders differ") {
   const auto run_with = [](const Sentences& paths, bool is_hit) {
-    const FileChange change = FileNames(paths, kUnrelatedFilesVersion)
+    const FileChange change = FileNames({paths.begin(), paths.end()}, kUnrelatedFilesVersion)
                                   .with_names({.file = changed_file(paths[0])}, paths[0], true);
-    const Repair repair{"api", "api.fsync(db).before", 1, change};
+    const Repair repair{"api", "api.fsync(db).before", 1, change, unnumbered_path(paths[0])};
     RunRepairs run{{{repair, {{}, change, KillPlace::OwnPass}}}, {}, {}};
+    for (const std::string& path : paths) run.names[{"api", path}].calls = 2;
     if (is_hit) run.hit = {repair};
     return run;
   };
   const std::string killed = GENERATE("a", "b");
-  const int with_both = GENERATE(1, 2, 3);  // a bit for each run
-  CAPTURE(killed, with_both);
-  Sentences first{"/first/a/data/x.db"}, second{"/second/" + killed + "/data/x.db"};
-  if ((with_both & 1) != 0) first.emplace_back("/first/b/data/x.db");
-  if ((with_both & 2) != 0) second.emplace_back("/second/c/data/x.db");
+  const std::string shape = GENERATE("first has two", "second has two", "same folder", "copy");
+  CAPTURE(killed, shape);
+  const std::string folder = shape == "same folder" ? "/1" : shape == "copy" ? "/2" : "/other";
+  Sentences first{"/1/a/data/x.db", "/1/log"};
+  Sentences second{folder + "/" + killed + "/data/x.db", folder + "/log"};
+  if (shape == "first has two") first.emplace_back("/1/b/data/x.db");
+  if (shape == "second has two") second.push_back(folder + "/c/data/x.db");
   AllRepairs all;
   all.add(run_with(first, false));
   const Repair seen = *all.seen().begin();
+  if (shape == "copy") all.add(run_with(first, false));
   all.add(run_with(second, true));
   CHECK(all.is_hit(seen) == (killed == "a"));
   CHECK(all.lacks_kill(seen) == (killed == "b"));
@@ -2119,6 +2124,20 @@ TEST_CASE("a lasting name is unusual beside the random names of operations") {
   CHECK(run.untried_recoveries() == kNoSentences);
   run.file_call(250, "api", "fsync", "/data/index.json", "", "restart-call", 1);
   CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
+TEST_CASE("an unusual call keeps its own point, although its name is random") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(*.json).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.file_call(105 + 100 * rule, "api", "fsync",
+                  rule == 0 ? "/data/index-x7k9.json" : "/data/index-3pq4.json");
+  }
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index-*.json).before"});
 }
 
 TEST_CASE("each file has its own series of late calls, and a repeated change there is named") {

@@ -54,7 +54,7 @@ std::string shown_file(const FileChange& change) {
   return says_more && !change.unnumbered.empty() ? change.unnumbered : change.file;
 }
 
-bool are_related(const FileChange& one, const FileChange& other) {
+bool have_like_ends(const FileChange& one, const FileChange& other) {
   return ends_in(unnumbered_path(one.path), other.unnumbered) &&
          ends_in(unnumbered_path(other.path), one.unnumbered);
 }
@@ -63,11 +63,11 @@ bool ends_in(const std::string& path, const std::string& end) {
   return end.empty() || path == end || path.ends_with("/" + end);
 }
 
-FileNames::FileNames(const std::vector<std::string>& paths, std::uint64_t version)
+FileNames::FileNames(const std::set<std::string>& paths, std::uint64_t version)
     : version_(version) {
-  if (version < kUnrelatedFilesVersion) return;
   for (const std::string& path : paths) {
-    if (paths_.insert(reversed(path)).second) unnumbered_.insert(reversed(unnumbered_path(path)));
+    paths_.insert(reversed(path));
+    unnumbered_.insert(reversed(unnumbered_path(path)));
   }
 }
 

@@ -8,7 +8,6 @@
 #include <set>
 #include <string>
 #include <tuple>
-#include <vector>
 
 #include "chaos/record/content_loss.h"
 
@@ -39,6 +38,8 @@ struct FileChange {
   [[nodiscard]] bool is_newly_empty() const {
     return kind == Kind::Emptied && when != When::Earlier;
   }
+  // Before kUnrelatedFilesVersion, all files with one pattern have the same.
+  [[nodiscard]] const std::string& identity() const { return path.empty() ? file : path; }
   [[nodiscard]] auto key() const { return std::tie(kind, file, when, exact_file, unnumbered); }
   bool operator==(const FileChange& other) const { return key() == other.key(); }
   auto operator<=>(const FileChange& other) const { return key() <=> other.key(); }
@@ -49,14 +50,14 @@ struct FileChange {
 // For a sentence: the most exact of its names.
 [[nodiscard]] std::string shown_file(const FileChange& change);
 // Whether the paths differ at most in numbers, as far as the `unnumbered` of either one reaches.
-[[nodiscard]] bool are_related(const FileChange& one, const FileChange& other);
+[[nodiscard]] bool have_like_ends(const FileChange& one, const FileChange& other);
 // Whether `end` is empty or consists of the last names of the path.
 [[nodiscard]] bool ends_in(const std::string& path, const std::string& end);
 
 // The files of one part in one run.
 class FileNames {
  public:
-  FileNames(const std::vector<std::string>& paths, std::uint64_t version);
+  FileNames(const std::set<std::string>& paths, std::uint64_t version);
 
   // Sets the fields after `when` for one of the paths.
   [[nodiscard]] FileChange with_names(FileChange change, const std::string& path,

@@ -22,6 +22,7 @@ namespace fs = std::filesystem;
 constexpr std::int64_t kSameMessageUs = 100'000;  // between two sends
 constexpr std::size_t kMostPatternBytes = 100;    // of one name in a path
 constexpr std::size_t kLeastHexIdBytes = 6;       // the shortest group of a padded UUID
+constexpr std::size_t kLeastLongIdBytes = 20;     // an xid; a ULID has 26
 
 struct Usage {
   std::set<std::size_t> periods;
@@ -63,6 +64,7 @@ std::string name_pattern(const std::string& name, bool keeps_digits = false) {
 }
 
 std::string unnumbered_word(std::string_view word) {
+  if (word.size() >= kLeastLongIdBytes) return "*";
   std::string out;
   while (!word.empty()) {
     std::size_t length = std::min(word.find_first_not_of("0123456789abcdefABCDEF"), word.size());

@@ -232,7 +232,7 @@ std::optional<KillPlace> needed_kill(const Sightings& seen, const FileChange& ch
   }
   const bool may_be_replicas = seen.is_usual && change.kind == FileChange::Kind::Overwritten &&
                                change.when == FileChange::When::Just &&
-                               shared.contains(change.file);
+                               shared.contains(change.identity());
   return may_be_replicas ? KillPlace::AnyCall : KillPlace::AnyPass;
 }
 
@@ -430,7 +430,8 @@ class PartSightings {
   [[nodiscard]] std::string filter_of(const RestartedCall& one,
                                       const std::optional<std::string>& usual,
                                       bool is_early) const {
-    if (filters_.is_lasting(one)) return filters_.of(one.call);
+    if (filters_.is_lasting(one) || (usual && is_unusual_call(one.call, usual, filters_)))
+      return filters_.of(one.call);
     if (usual) return *usual;
     const bool finds_empty_file = std::ranges::any_of(one.changes, [](const FileChange& change) {
       return change.kind == FileChange::Kind::Emptied && change.when == FileChange::When::Just;

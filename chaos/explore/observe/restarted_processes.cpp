@@ -51,12 +51,13 @@ std::string without_random_words(const std::string& path, const std::string& par
 
 Result<FileNames> read_file_names(const std::string& run_dir, const std::string& part,
                                   std::uint64_t version) {
-  std::vector<std::string> paths;
+  std::set<std::string> paths;
+  if (version < kUnrelatedFilesVersion) return FileNames(paths, version);
   const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& line) {
     if (line.part != part) return;
-    paths.emplace_back(line.subject);
+    paths.emplace(line.subject);
     for (const auto* list : {&line.removed, &line.emptied, &line.shortened, &line.overwritten})
-      paths.insert(paths.end(), list->begin(), list->end());
+      paths.insert(list->begin(), list->end());
   });
   if (!read) return read.error();
   return FileNames(paths, version);
@@ -88,11 +89,6 @@ FileChange subject_of(const record::PartLine& line, const power::NamedCall& call
   return names.with_names(
       {.file = changed_file(call.paths.back()), .when = FileChange::When::Synced},
       std::string(line.subject), false);
-}
-
-// Before kUnrelatedFilesVersion, that of each file with the same pattern.
-const std::string& identity(const FileChange& change) {
-  return change.path.empty() ? change.file : change.path;
 }
 
 // The faults after which the part was started again. Those of a probe do not count, since each
@@ -191,7 +187,7 @@ void mark_leftovers(ProcessCalls& process, const std::set<std::string>& in_use) 
     const auto mark = [&sync](RestartedCall& one, Kind kind) {
       for (const FileChange& change : one.changes) {
         if (change.kind == kind && change.when == FileChange::When::Just &&
-            identity(change) == identity(sync.subject))
+            change.identity() == sync.subject.identity())
           one.of_leftovers.insert(change);
       }
     };
@@ -202,12 +198,12 @@ void mark_leftovers(ProcessCalls& process, const std::set<std::string>& in_use) 
   }
 }
 
-// By identity(). Unlike a random name, such a path may be created again.
+// By FileChange::identity(). Unlike a random name, such a path may be created again.
 std::set<std::string> reused_files(const std::vector<RestartedCall>& calls) {
   std::set<std::string> paths, out;
   for (const RestartedCall& one : calls) {
     if (!one.call.paths.empty() && !paths.insert(one.call.paths.back()).second)
-      out.insert(identity(one.subject));
+      out.insert(one.subject.identity());
   }
   return out;
 }
@@ -221,7 +217,7 @@ void repeat_removals_at_renames(ProcessCalls& process, const std::set<std::strin
     if (process.is_early(sync.at_us) || process.rename_after(i - 1) != i) continue;
     for (const FileChange& change : sync.changes) {
       if (change.kind == FileChange::Kind::Removed && !sync.of_leftovers.contains(change) &&
-          !reused.contains(identity(change)))
+          !reused.contains(change.identity()))
         rename.changes.insert(change);
     }
   }
@@ -352,7 +348,7 @@ std::set<std::string> shared_files(const std::string& part, const CallsByPart& a
       (name == part ? own : others).insert(one.call.paths.begin(), one.call.paths.end());
   }
   for (const std::string& path : own) {
-    if (others.contains(path)) out.insert(changed_file(path));
+    if (others.contains(path)) out.insert({changed_file(path), with_padded_uuids(path)});
   }
   return out;
 }

@@ -82,7 +82,7 @@ struct ProcessCalls {
     std::uint64_t version);
 
 using CallsByPart = std::map<std::string, std::vector<RestartedCall>>;
-// Those that this part and another one have both synced or renamed, as FileChange names them.
+// Those that this part and another one have both synced or renamed, by FileChange::identity().
 [[nodiscard]] std::set<std::string> shared_files(const std::string& part, const CallsByPart& all);
 
 // The result refers to `faults`.
