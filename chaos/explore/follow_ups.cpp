@@ -15,6 +15,7 @@
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/explore/retry_pauses.h"
 #include "chaos/explore/run_lessons.h"
 #include "chaos/explore/untried_calls.h"
 #include "chaos/record/system_files.h"
@@ -118,6 +119,7 @@ class FollowUps {
     Status read = add_second_faults(run);
     if (read && exploration_.version >= kFoldedVersion) read = add_lessons(run);
     if (read && exploration_.version >= kLaterPassesVersion) read = add_repairs();
+    if (read) read = add_retry_pauses();
     if (!read)
       out_.cells.push_back(gap_cell("what follows from " + run.folder, read.error().message));
     if (!scope_.standby_taps.empty()) add_idle_taps();
@@ -194,7 +196,7 @@ class FollowUps {
         std::ranges::move(provokers_of(provoked, one),
                           std::back_inserter(provokers[pass_of(provoked.step)]));
       }
-      add_longer_pauses(lessons->lease_ms);
+      add_longer_pauses(lessons->pauses.lease_ms);
       for (const std::string& what : untried_call_sentences(*lessons, exploration_.cells)) {
         if (!lists(exploration_.not_planned, what)) record::note_once(out_.not_planned, what);
       }
@@ -399,6 +401,42 @@ class FollowUps {
         formatted("after a kill an operation was stalled for %u ms, and a pause may last only %u "
                   "ms. Shorten the lease, or raise `explore.pause_ms` and have that approved",
                   lease_ms, scope_.most_pause_ms)));
+  }
+
+  // A lease or a takeover may have been seen in any run.
+  Status add_retry_pauses() {
+    const Topology topology = topology_of(explored_, scope_, workload_);
+    const PlanContext context{scope_, workload_, topology, exploration_.observation};
+    if (!has_retry_pauses(context, exploration_.version)) return {};
+    RetryPauses pauses;
+    for (const RunEntry& run : exploration_.runs) {
+      if (!has_binding_lessons(run)) continue;
+      const auto lessons = read_pause_lessons(workload_, exploration_, run, folder_ / run.folder);
+      if (!lessons) return lessons.error().with_context(run.folder);
+      pauses.add(*lessons);
+    }
+    const std::vector<const Cell*> too_short = pauses.too_short(context, exploration_);
+    if (too_short.empty()) return {};
+    experiment::ExploreScope longer = scope_;
+    longer.pause_ms = pauses.planned_ms(workload_);
+    if (longer.pause_ms > scope_.most_pause_ms) {
+      out_.cells.push_back(gap_cell(
+          "pauses that outlast the client's retries",
+          formatted("a retry may need %u ms to reach another replica, and a pause may last only %u "
+                    "ms. Lower the request's `timeout_ms`, or raise `explore.pause_ms` and have "
+                    "that approved",
+                    longer.pause_ms, scope_.most_pause_ms)));
+      return {};
+    }
+    std::vector<Cell> cells =
+        draft_longer_pauses(explored_, longer, workload_, exploration_.observation);
+    std::erase_if(cells, [&too_short](const Cell& cell) {
+      return std::ranges::none_of(too_short, [&cell](const Cell* tried) {
+        return tried->rules.front().trigger == cell.rules.front().trigger;
+      });
+    });
+    add_checked(std::move(cells));
+    return {};
   }
 
   void add_checked(std::vector<Cell> cells) {

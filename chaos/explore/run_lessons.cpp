@@ -7,6 +7,7 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
+#include "chaos/fault/operation_control.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -135,8 +136,30 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
     if (const std::optional<CellTrigger>& at = rules[rule].trigger) out.early_hits.push_back(*at);
   }
   out.repairs = repairs_of(*calls, rules);
+  Result<PauseLessons> pauses = read_pause_lessons(workload, exploration, run, run_dir);
+  if (!pauses) return pauses.error();
+  out.pauses = std::move(pauses).value();
+  return out;
+}
+
+Result<PauseLessons> read_pause_lessons(const WorkloadCells& workload,
+                                        const Exploration& exploration, const RunEntry& run,
+                                        const std::string& run_dir) {
+  PauseLessons out;
+  if (run.verdict != "pass") return out;
+  const Result<RunFaults> faults = read_injected_faults(run_dir);
+  if (!faults) return faults.error();
+  const CellRules rules = rules_of(exploration, cells_named(exploration, run.cells));
+  for (const record::FaultLine& one : *faults) {
+    const auto ended_by = one.seen.texts.find(fault::kSeenEndedBy);
+    if (one.rule >= rules.size() || ended_by == one.seen.texts.end() ||
+        ended_by->second != fault::kEndedByTakeover)
+      continue;
+    if (const std::optional<CellTrigger>& at = rules[one.rule].trigger)
+      out.takeovers.push_back(*at);
+  }
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
-  if (run.verdict != "pass" || kills.empty()) return out;
+  if (kills.empty()) return out;
   const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);
   if (!lease_ms) return lease_ms.error();
   out.lease_ms = *lease_ms;

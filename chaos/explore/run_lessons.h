@@ -15,9 +15,15 @@
 
 namespace roulette::chaos::explore {
 
+// Only a run that passed has any.
+struct PauseLessons {
+  std::uint32_t lease_ms = 0;               // see stalls.h
+  std::vector<CellTrigger> takeovers = {};  // of the pauses that a takeover has ended
+};
+
 struct RunLessons {
   std::vector<ProvokedStep> provoked;
-  std::uint32_t lease_ms = 0;  // see stalls.h; only a run that passed shows one
+  PauseLessons pauses = {};
   std::vector<UntriedCall> untried = {};
   std::vector<CellTrigger> early_hits = {};  // of RecoveryCalls::early_rules
   RunRepairs repairs = {};
@@ -51,5 +57,10 @@ struct RunLessons {
                                               const WorkloadCells& workload,
                                               const Exploration& exploration, const RunEntry& run,
                                               const std::string& run_dir);
+// Likewise, only their `pauses`.
+[[nodiscard]] Result<PauseLessons> read_pause_lessons(const WorkloadCells& workload,
+                                                      const Exploration& exploration,
+                                                      const RunEntry& run,
+                                                      const std::string& run_dir);
 
 }  // namespace roulette::chaos::explore

@@ -57,6 +57,7 @@ void Search::add(const CellPlan& plan) {
     const Cell& cell = fits ? planned : overflow;
     if (is_known(planned) || (!fits && is_known(overflow))) continue;
     cells.push_back(cell);
+    try_if_longer_suspect(cells.size() - 1);
     if (std::ranges::count(exploration_.rows, cell.result.point) == 0)
       exploration_.rows.push_back(cell.result.point);
   }

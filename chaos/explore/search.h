@@ -75,6 +75,7 @@ class Search {
   [[nodiscard]] bool join_known_cause(const Investigation& investigation);
   [[nodiscard]] std::optional<std::size_t> hold_of_at_least(std::uint32_t for_ms);
   void drop_unused_hold();
+  void try_if_longer_suspect(std::size_t added);
   void take_repetition(const Trial& trial, const RunOutcome& outcome);
   void clear_suspects(Investigation& investigation);
   void take_smaller_cause(const Trial& trial, const RunOutcome& outcome);

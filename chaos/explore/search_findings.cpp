@@ -224,6 +224,18 @@ void Search::drop_unused_hold() {
   if (std::ranges::none_of(exploration_.runs, had_it)) cells.pop_back();
 }
 
+// A pause that is too short for a takeover does harm only if it wins a race at its end.
+void Search::try_if_longer_suspect(std::size_t added) {
+  if (!investigates()) return;
+  Investigation& current = investigations_.front();
+  if (current.suspects.size() != 1 || !finding_of(current).repeated_run.empty()) return;
+  const Cell &cell = exploration_.cells[added], &was = exploration_.cells[current.suspects.front()];
+  if (cell.rules.size() == 1 && was.rules.size() == 1 && cell.result.point == was.result.point &&
+      cell.result.fault == was.result.fault && cell.victim == was.victim &&
+      duration_ms(cell.rules.front()) > duration_ms(was.rules.front()))
+    current.candidates.push_front({added});
+}
+
 void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
   Investigation& current = investigations_.front();
   const bool was_repeated = !finding_of(current).repeated_run.empty();

@@ -71,6 +71,8 @@ struct WorkloadCells {
   // The taps that the run's own calls pass, each with the key of the file that leads through it.
   std::map<std::string, std::string> own_taps;
   bool recognises_repeats = false;  // the service can tell that a request is a repeated one
+  // The client's timeout, if it repeats a request that may still be in progress. Otherwise 0.
+  std::uint32_t retry_timeout_ms = 0;
   std::optional<Quorum> quorum;
   std::string effect_words = "complete an operation";  // after "no message was seen to"
   // Sentences: which of its own kinds are left out, and why. May be unset.

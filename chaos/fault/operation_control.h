@@ -14,6 +14,7 @@ namespace roulette::chaos::fault {
 // In FaultFacts::seen: what ended such a fault, and when it saw that progress.
 inline constexpr char kSeenEndedBy[] = "ended_by";
 inline constexpr char kEndedByLimit[] = "limit";
+inline constexpr char kEndedByTakeover[] = "takeover";
 inline constexpr char kSeenProgressUs[] = "progress_us";
 
 inline constexpr Duration kProgressLook = milliseconds(25);

@@ -305,9 +305,12 @@ constexpr char kHoldCell[] = "(chain)/hold-blocks";
 struct FollowedRun {
   explicit FollowedRun(Planned& its_exploration, const Sentences& cells)
       : planned(its_exploration) {
-    std::filesystem::create_directories(folder / "runs/2/state");
-    for (const char* name : {"history.ndjson", "state/taps.ndjson", "state/payments.ndjson"})
-      std::ofstream(folder / "runs/2" / name) << "";
+    for (const char* run : {"runs/1", "runs/2"}) {
+      std::filesystem::create_directories(folder / run / "state");
+      for (const char* name : {"history.ndjson", "state/taps.ndjson", "state/payments.ndjson"})
+        std::ofstream(folder / run / name) << "";
+    }
+    std::ofstream(folder / "runs/1/faults.ndjson") << "";
     planned.state.runs.push_back({"runs/2", Purpose::Cells, cells, "pass", "", 0, 0});
     std::int64_t rule = 0;
     std::int64_t turn_s = 0;
@@ -1816,13 +1819,15 @@ TEST_CASE("a kill meets a change of another run, even if their data folders diff
     return run;
   };
   const std::string killed = GENERATE("a", "b");
-  const std::string shape = GENERATE("first has two", "second has two", "same folder", "copy");
+  const std::string shape =
+      GENERATE("first has two", "second has two", "both have two", "same folder", "copy");
   CAPTURE(killed, shape);
   const std::string folder = shape == "same folder" ? "/1" : shape == "copy" ? "/2" : "/other";
   Sentences first{"/1/a/data/x.db", "/1/log"};
   Sentences second{folder + "/" + killed + "/data/x.db", folder + "/log"};
-  if (shape == "first has two") first.emplace_back("/1/b/data/x.db");
-  if (shape == "second has two") second.push_back(folder + "/c/data/x.db");
+  if (shape == "first has two" || shape == "both have two") first.emplace_back("/1/b/data/x.db");
+  if (shape == "second has two" || shape == "both have two")
+    second.push_back(folder + "/c/data/x.db");
   AllRepairs all;
   all.add(run_with(first, false));
   const Repair seen = *all.seen().begin();
@@ -2060,6 +2065,26 @@ TEST_CASE("only what a replica may have overwritten is met by a kill at another 
       "(missing)/kills at api.fsync(db).before in a recovery that has " + change + " shared";
   CHECK(lists(ids_in({run.finished().cells, {}}), gap) ==
         !(is_shared && !is_older && change == "overwritten"));
+}
+
+TEST_CASE("a shared file does not excuse the overwriting of an unrelated one with its pattern") {
+  Service service = with_usual_sync();
+  service.seen.steps.push_back(sync_of("store"));
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::string changed = GENERATE("/ledger_02.db", "/nonce_01.db");
+  for (const char* part : {"api", "store"}) run.file_call(50, part, "fsync", "/ledger_02.db");
+  run.restart(0, "api", 101);
+  run.call_after(101, "rename", "/index", json::object());
+  planned.add(run.follow_ups());
+  run.call_after(103, "fsync", "/db", {{"overwritten", {changed}}});
+  planned.add(run.follow_ups());
+  run.restart(1, "api", 201);
+  run.call_after(201, "rename", "/index", {{"overwritten", {changed}}});
+  run.restart(2, "api", 203, "SIGKILL", "api.rename(index).before");
+  CHECK(lists(ids_in({run.finished().cells, {}}),
+              "(missing)/kills at api.fsync(db).before in a recovery that has overwritten " +
+                  changed.substr(1)) == (changed == "/nonce_01.db"));
 }
 
 TEST_CASE("the strictest run decides where a kill must meet a change") {
@@ -2406,6 +2431,81 @@ TEST_CASE("pauses outlast the time for which a kill stalled an order, or there i
   Search(planned.state, planned.service.workload).add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
   CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("a pause before the acceptance outlasts two retries if a replica may take them") {
+  Service service;
+  const std::string shape = GENERATE("pays later", "replicas", "pays at once", "no retry");
+  const std::string call = GENERATE("db.insert", "db.claim", "node.pay", "db.update");
+  CAPTURE(shape, call);
+  if (shape == "pays at once" || shape == "no retry") service.seen.accepted_ms = 1000;
+  for (Step& step : service.seen.steps) {
+    if (shape == "replicas") step.senders = {"api", "store"};
+  }
+  REQUIRE(service.workload.retry_timeout_ms == 10'000);
+  if (shape == "no retry") service.workload.retry_timeout_ms = 0;
+  Planned planned{service};
+  const std::string id = call + ".answer.before/SIGSTOP/sender";
+  const FollowedRun run(planned, {id});
+  const bool is_repeated =
+      shape == "pays at once" ? call != "db.update" : shape == "replicas" && call == "db.insert";
+  if (GENERATE(false, true))
+    planned.state.cells.at(cells_named(planned.state, {id}).at(0)).result.status =
+        chaos::record::CellStatus::Suspected;
+  const CellPlan plan = run.follow_ups();
+  REQUIRE(lists(ids_in(plan), id + "/22000ms") == is_repeated);
+  if (!is_repeated) return;
+  planned.scope.most_pause_ms = 21'999;
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{"(missing)/pauses that outlast the client's retries"});
+  planned.add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+}
+
+TEST_CASE("a pause at a step of one replica outlasts two retries only before the payment") {
+  Service service;
+  service.seen.accepted_ms = 1000;
+  Step& own = service.seen.background.emplace_back(step_of("db.lock", StepKind::Answer));
+  own.some_operations = true;
+  own.at_ms = GENERATE(5U, 900U);
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  CHECK(lists(ids_in(run.follow_ups()),
+              "db.lock.answer.before (at times)/SIGSTOP/sender/22000ms") == (own.at_ms == 5));
+}
+
+TEST_CASE("the retries of a pause follow the lease, and a takeover makes them needless") {
+  Service service;
+  service.seen.accepted_ms = 1000;
+  Planned planned{service};
+  const std::string id = "db.claim.answer.before/SIGSTOP/sender";
+  const FollowedRun run(planned, {"db.claim.answer.before/SIGKILL/sender", id});
+  run.write("history.ndjson", {{"intent", "new"}, {"key", "a"}, {"t_us", seconds(99).us}});
+  run.write("state/payments.ndjson",
+            {{"record", "arrival"}, {"key", "a"}, {"absent_us", seconds(105).us}});
+  const std::string ended_by = GENERATE("limit", "takeover");
+  run.write("faults.ndjson",
+            {{"rule", 1}, {"fired", true}, {"proof", {{"seen", {{"ended_by", ended_by}}}}}});
+  const Sentences ids = ids_in(run.follow_ups());
+  CHECK(lists(ids, "node.pay.answer.before/SIGSTOP/sender/27000ms"));
+  CHECK(lists(ids, id + "/27000ms") == (ended_by == "limit"));
+}
+
+TEST_CASE("verify refuses a pass without the pauses that outlast the client's retries") {
+  Service service;
+  service.seen.accepted_ms = 1000;
+  Planned planned{service};
+  const bool is_older = GENERATE(false, true), is_planned = GENERATE(false, true);
+  if (is_older) planned.state.version = kEachFileChangeVersion;
+  const FollowedRun run(planned, {"db.claim.answer.before/SIGSTOP/sender"});
+  if (is_planned) planned.add(run.follow_ups());
+  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
+  std::vector<RunEntry>& runs = planned.state.runs;
+  std::swap(runs.back(), runs.at(runs.size() - 2));  // the closing run is the last again
+  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  CHECK(lists(planned.claims(planned.state).check_untested(),
+              "it passes without a pause that outlasts the client's retries at "
+              "db.claim.answer.before") == (!is_older && !is_planned));
 }
 
 TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but not in version 2") {

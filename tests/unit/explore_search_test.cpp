@@ -642,6 +642,36 @@ TEST_CASE("a cell is violated although the run stopped before its second fault")
   CHECK(system.state.findings.at(0).cells.size() == 1);
 }
 
+TEST_CASE("a longer pause that is added for a suspect runs next, unless the finding has repeated") {
+  MadeUpSystem system;
+  const auto pause = std::ranges::find_if(system.state.cells, [](const Cell& cell) {
+    return cell.result.id.ends_with("/SIGSTOP/sender");
+  });
+  REQUIRE(pause != system.state.cells.end());
+  const std::string id = pause->result.id, longer_id = id + "/90000ms";
+  const bool repeats = GENERATE(false, true);
+  system.verdict = [&](const Ids& cells) {
+    return repeats || system.state.runs.size() == 1 || cells.contains(longer_id)
+               ? VerdictKind::Fail
+               : VerdictKind::Pass;
+  };
+  const Trial first{Purpose::Cells, cells_named(system.state, {id})};
+  RunOutcome outcome = system.run(first);
+  outcome.held_its_message = true;
+  system.search.record(first, outcome);
+  const Trial second = system.search.next(60).value();
+  system.search.record(second, system.run(second));
+  chaos::experiment::ExploreScope longer =
+      chaos::experiment::explore_scope(system.explored).value();
+  longer.pause_ms = 90'000;
+  system.search.add(
+      {draft_longer_pauses(system.explored, longer, system.workload, system.state.observation),
+       {}});
+  system.explore();
+  CHECK(system.state.runs.at(2).cells == std::vector{repeats ? id : longer_id});
+  CHECK(system.state.findings.at(0).cells == std::vector{repeats ? id : longer_id});
+}
+
 TEST_CASE("a failure that does not repeat still fails the exploration") {
   MadeUpSystem system;
   system.verdict = [&](const Ids&) {

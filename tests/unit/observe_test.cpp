@@ -316,6 +316,7 @@ TEST_CASE("an unnumbered path keeps each folder, and the letters beside a number
   CHECK(unnumbered_path("/facade/tmp3fa91c02") == "/facade/tmp*");
   CHECK(unnumbered_path("/3f2504e0-beef-41d3-9a0c-0305e82c3301.json") == "/*-*-*-*-*.json");
   CHECK(unnumbered_path("/wal/01J9ZQ4K7XW3R8M2T5VBNHC6YD.log") == "/wal/*.log");
+  CHECK(unnumbered_path("/signedAttestations001.db") == "/signedAttestations*.db");
   CHECK(unnumbered_path("/données (1)") == "/données (*)");
 }
 

@@ -277,6 +277,11 @@ Sentences Claims::check_untested() {
     out.emplace_back("`untried_recoveries` is not what its runs leave out");
   for (const explore::Cell& gap : untried_calls_.gaps(exploration_.version))
     out.push_back("it passes without " + gap.result.fault);
+  const explore::Topology topology = explore::topology_of(explored_, scope_, workload_);
+  for (const Cell* pause : retry_pauses_.too_short(
+           {scope_, workload_, topology, exploration_.observation}, exploration_))
+    out.push_back("it passes without a pause that outlasts the client's retries at " +
+                  pause->result.point);
   for (const std::string& what : untried_calls_.sentences())
     record::note_once(caveats_.not_covered, what);
   Sentences waivers = waivers_;
@@ -329,6 +334,7 @@ Sentences Claims::check_lessons(const explore::RunEntry& entry,
     for (const std::string& what : explore::untried_call_sentences(*lessons, exploration_.cells))
       record::note_once(caveats_.not_covered, what);
     untried_calls_.add(*lessons);
+    retry_pauses_.add(lessons->pauses);
   }
   Sentences out;
   take_lacking(lessons ? required_.lacking_after(*lessons)

@@ -18,6 +18,7 @@
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/exploration/logged_runs.h"
 #include "chaos/evidence/exploration/required_cells.h"
+#include "chaos/explore/retry_pauses.h"
 #include "chaos/explore/untried_calls.h"
 
 namespace roulette::chaos::evidence {
@@ -80,6 +81,7 @@ class Claims {
   // These three by the runs so far.
   std::string untested_ = explore::first_untested(workload_, scope_, exploration_.version);
   explore::UntriedCalls untried_calls_{exploration_.cells};
+  explore::RetryPauses retry_pauses_;
   std::vector<std::string> waivers_;
   Caveats caveats_;
 };

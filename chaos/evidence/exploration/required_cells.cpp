@@ -360,10 +360,11 @@ Names RequiredCells::kinds_at_provoked(const Step& step) const {
 
 Sentences RequiredCells::lacking_after(const explore::RunLessons& lessons) const {
   List pauses;
-  for (const RequiredSite& site : lessons.lease_ms == 0 ? RequiredSites::List{} : sites_.all()) {
+  for (const RequiredSite& site :
+       lessons.pauses.lease_ms == 0 ? RequiredSites::List{} : sites_.all()) {
     if (site.site == Site::Wait) add_built_in(site, pauses);
   }
-  for (Required& pause : pauses) pause.least_ms = lessons.lease_ms + 1;
+  for (Required& pause : pauses) pause.least_ms = lessons.pauses.lease_ms + 1;
   Sentences out = lacking_of(pauses);
   for (const explore::ProvokedStep& provoked : lessons.provoked) {
     for (const std::string& kind : kinds_at_provoked(provoked.step)) {

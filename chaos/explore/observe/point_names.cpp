@@ -64,7 +64,8 @@ std::string name_pattern(const std::string& name, bool keeps_digits = false) {
 }
 
 std::string unnumbered_word(std::string_view word) {
-  if (word.size() >= kLeastLongIdBytes) return "*";
+  const std::string stem(word.substr(0, word.find_last_not_of("0123456789") + 1));
+  if (word.size() >= kLeastLongIdBytes && !is_lasting_word(stem)) return "*";
   std::string out;
   while (!word.empty()) {
     std::size_t length = std::min(word.find_first_not_of("0123456789abcdefABCDEF"), word.size());

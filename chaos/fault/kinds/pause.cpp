@@ -21,7 +21,6 @@ constexpr std::uint32_t kNearWaits = 3;
 // Operations that have waited so long for the paused victim are its work. Those that complete
 // earlier did not need it, so their completion shows no takeover.
 constexpr char kTakeoverAfterMs[] = "takeover_after_ms";
-constexpr char kEndedByTakeover[] = "takeover";
 constexpr char kSeenStalled[] = "stalled";  // the keys of those operations
 constexpr std::uint32_t kMostTakeoverAfterMs = 600'000;
 constexpr std::uint32_t kStallMarginMs = 1000;  // beyond twice the usual time of an operation

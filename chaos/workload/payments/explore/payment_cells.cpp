@@ -42,6 +42,20 @@ std::string unchecked_words(const PayoutPlan& plan) {
   return out.empty() ? "" : "not checked: " + joined(out, ", ");
 }
 
+// A poll, or a retry of a login alone, gives no payout to another replica.
+std::uint32_t retry_timeout_ms(const experiment::ClientPlan& client) {
+  if (client.driver) return client.can_repeat(0) ? client.driver->timeout_ms : 0;
+  std::uint32_t out = 0;
+  bool is_ordered = false;  // a step so far has the address or the amount
+  for (std::size_t i = 0; i < client.steps(); ++i) {
+    const experiment::RequestStep& step = client.step(i);
+    is_ordered = is_ordered || client.describes_operation(i);
+    if (is_ordered && client.can_repeat(i) && step.until.empty() && step.method != "GET")
+      out = std::max(out, step.timeout_ms);
+  }
+  return out;
+}
+
 // ---- the faults of the chain and of customers ----
 
 // Stored explorations were verified against this list, so it does not follow the kinds.
@@ -166,6 +180,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }
   out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
+  out.retry_timeout_ms = retry_timeout_ms(payout_plan(*system).payment);
   out.effect_words = "broadcast a payment or to make a signature";
   out.untested = unchecked_words(payout_plan(*system));
   out.untested_without["orphan"] = "lost blocks not tested";
