@@ -417,17 +417,14 @@ class FollowUps {
     }
     const std::vector<const Cell*> too_short = pauses.too_short(context, exploration_);
     if (too_short.empty()) return {};
+    add_pauses_beyond(pauses.least_ms(workload_), too_short);
+    return {};
+  }
+
+  // With a reserve, since a later run may measure a slightly longer lease.
+  void add_pauses_beyond(std::uint32_t least_ms, const std::vector<const Cell*>& too_short) {
     experiment::ExploreScope longer = scope_;
-    longer.pause_ms = pauses.planned_ms(workload_);
-    if (longer.pause_ms > scope_.most_pause_ms) {
-      out_.cells.push_back(gap_cell(
-          "pauses that outlast the client's retries",
-          formatted("a retry may need %u ms to reach another replica, and a pause may last only %u "
-                    "ms. Lower the request's `timeout_ms`, or raise `explore.pause_ms` and have "
-                    "that approved",
-                    longer.pause_ms, scope_.most_pause_ms)));
-      return {};
-    }
+    longer.pause_ms = std::min((least_ms + 1999) / 1000 * 1000, scope_.most_pause_ms);
     std::vector<Cell> cells =
         draft_longer_pauses(explored_, longer, workload_, exploration_.observation);
     std::erase_if(cells, [&too_short](const Cell& cell) {
@@ -435,8 +432,13 @@ class FollowUps {
         return tried->rules.front().trigger == cell.rules.front().trigger;
       });
     });
-    add_checked(std::move(cells));
-    return {};
+    if (longer.pause_ms >= least_ms && !cells.empty()) return add_checked(std::move(cells));
+    out_.cells.push_back(gap_cell(
+        "pauses that outlast the client's retries",
+        formatted("a retry may need %u ms to reach another replica, and a pause may last only %u "
+                  "ms. Lower the request's `timeout_ms`, or set `explore.pause_ms` above your "
+                  "longest lease plus twice that timeout plus 1 s, and have that approved",
+                  least_ms, scope_.most_pause_ms)));
   }
 
   void add_checked(std::vector<Cell> cells) {

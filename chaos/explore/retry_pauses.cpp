@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::uint64_t kRetryPausesVersion = 11;
 // After the lease. A load balancer may send the first retry to the paused replica again.
-constexpr std::uint64_t kRetriesInPause = 2;
-constexpr std::uint64_t kRetryMarginMs = 1000;  // for the last retry to be carried out
+constexpr std::uint32_t kRetriesInPause = 2;
+constexpr std::uint32_t kRetryMarginMs = 1000;  // for the last retry to be carried out
 
 template <class Test>
 bool has_irreversible_step(const Observation& observation, const Test& test) {
@@ -69,12 +69,8 @@ void RetryPauses::add(const PauseLessons& lessons) {
   all_.takeovers.insert(all_.takeovers.end(), lessons.takeovers.begin(), lessons.takeovers.end());
 }
 
-std::uint64_t RetryPauses::least_ms(const WorkloadCells& workload) const {
+std::uint32_t RetryPauses::least_ms(const WorkloadCells& workload) const {
   return all_.lease_ms + kRetriesInPause * workload.retry_timeout_ms + kRetryMarginMs;
-}
-
-std::uint32_t RetryPauses::planned_ms(const WorkloadCells& workload) const {
-  return static_cast<std::uint32_t>((least_ms(workload) + 1999) / 1000 * 1000);
 }
 
 std::vector<const Cell*> RetryPauses::too_short(const PlanContext& context,

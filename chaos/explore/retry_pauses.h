@@ -19,12 +19,10 @@ class RetryPauses {
   // The pauses that have held or are suspected, and need a longer one that is not among the cells.
   [[nodiscard]] std::vector<const Cell*> too_short(const PlanContext& context,
                                                    const Exploration& exploration) const;
-  // For such a longer one. It has a reserve, since a later run may measure a slightly longer lease.
-  [[nodiscard]] std::uint32_t planned_ms(const WorkloadCells& workload) const;
+  // Of such a longer one.
+  [[nodiscard]] std::uint32_t least_ms(const WorkloadCells& workload) const;
 
  private:
-  [[nodiscard]] std::uint64_t least_ms(const WorkloadCells& workload) const;
-
   PauseLessons all_;
 };
 

@@ -243,7 +243,11 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
   const bool is_second_run = !current.tried.empty() && current.tried.back() == trial.cells;
   current.tried.push_back(trial.cells);
   if (outcome.verdict == judge::VerdictKind::Pass) take_pass(trial, outcome);
-  if (!only_measures) current.candidates.pop_front();
+  if (!only_measures) {
+    // Meanwhile, the run of another copy may have put a longer suspect first.
+    const auto own = std::ranges::find(current.candidates, trial.cells);
+    current.candidates.erase(own == current.candidates.end() ? current.candidates.begin() : own);
+  }
   const bool has_repeated = !only_measures && repeats(finding_of(current), outcome, is_second_run);
   if (has_repeated) take_smaller_cause(trial, outcome);
   const bool is_repeated = !finding_of(current).repeated_run.empty();

@@ -2455,7 +2455,9 @@ TEST_CASE("a pause before the acceptance outlasts two retries if a replica may t
   const CellPlan plan = run.follow_ups();
   REQUIRE(lists(ids_in(plan), id + "/22000ms") == is_repeated);
   if (!is_repeated) return;
-  planned.scope.most_pause_ms = 21'999;
+  planned.scope.most_pause_ms = 21'000;
+  CHECK(lists(ids_in(run.follow_ups()), id + "/21000ms"));
+  planned.scope.most_pause_ms = 20'999;
   CHECK(ids_in(run.follow_ups()) ==
         Sentences{"(missing)/pauses that outlast the client's retries"});
   planned.add(plan);
@@ -2495,17 +2497,30 @@ TEST_CASE("verify refuses a pass without the pauses that outlast the client's re
   Service service;
   service.seen.accepted_ms = 1000;
   Planned planned{service};
-  const bool is_older = GENERATE(false, true), is_planned = GENERATE(false, true);
-  if (is_older) planned.state.version = kEachFileChangeVersion;
-  const FollowedRun run(planned, {"db.claim.answer.before/SIGSTOP/sender"});
-  if (is_planned) planned.add(run.follow_ups());
+  const std::string how = GENERATE("missing", "older", "planned", "takeover", "later lease");
+  CAPTURE(how);
+  if (how == "older") planned.state.version = kEachFileChangeVersion;
+  const FollowedRun run(
+      planned, {"db.claim.answer.before/SIGKILL/sender", "db.claim.answer.before/SIGSTOP/sender"});
+  const RunEntry followed = planned.state.runs.back();
+  if (how == "planned" || how == "later lease") planned.add(run.follow_ups());
+  if (how == "takeover")
+    run.write("faults.ndjson",
+              {{"rule", 1}, {"fired", true}, {"proof", {{"seen", {{"ended_by", how}}}}}});
+  if (how == "later lease") {
+    run.write("history.ndjson", {{"intent", "new"}, {"key", "a"}, {"t_us", seconds(99).us}});
+    run.write("state/payments.ndjson",
+              {{"record", "arrival"}, {"key", "a"}, {"absent_us", seconds(105).us}});
+  }
   planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
   std::vector<RunEntry>& runs = planned.state.runs;
   std::swap(runs.back(), runs.at(runs.size() - 2));  // the closing run is the last again
   REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
-  CHECK(lists(planned.claims(planned.state).check_untested(),
+  auto claims = planned.claims(planned.state);
+  REQUIRE(claims.check_lessons(followed, run.folder / "runs/2") == kNoSentences);
+  CHECK(lists(claims.check_untested(),
               "it passes without a pause that outlasts the client's retries at "
-              "db.claim.answer.before") == (!is_older && !is_planned));
+              "db.claim.answer.before") == (how == "missing" || how == "later lease"));
 }
 
 TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but not in version 2") {

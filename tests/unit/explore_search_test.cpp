@@ -650,6 +650,7 @@ TEST_CASE("a longer pause that is added for a suspect runs next, unless the find
   REQUIRE(pause != system.state.cells.end());
   const std::string id = pause->result.id, longer_id = id + "/90000ms";
   const bool repeats = GENERATE(false, true);
+  const bool is_in_flight = !repeats && GENERATE(false, true);  // the first repetition
   system.verdict = [&](const Ids& cells) {
     return repeats || system.state.runs.size() == 1 || cells.contains(longer_id)
                ? VerdictKind::Fail
@@ -660,13 +661,14 @@ TEST_CASE("a longer pause that is added for a suspect runs next, unless the find
   outcome.held_its_message = true;
   system.search.record(first, outcome);
   const Trial second = system.search.next(60).value();
-  system.search.record(second, system.run(second));
+  if (!is_in_flight) system.search.record(second, system.run(second));
   chaos::experiment::ExploreScope longer =
       chaos::experiment::explore_scope(system.explored).value();
   longer.pause_ms = 90'000;
   system.search.add(
       {draft_longer_pauses(system.explored, longer, system.workload, system.state.observation),
        {}});
+  if (is_in_flight) system.search.record(second, system.run(second));
   system.explore();
   CHECK(system.state.runs.at(2).cells == std::vector{repeats ? id : longer_id});
   CHECK(system.state.findings.at(0).cells == std::vector{repeats ? id : longer_id});
