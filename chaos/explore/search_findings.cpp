@@ -1,6 +1,7 @@
 // The half of Search that repeats, shrinks and groups findings. See search.h.
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "chaos/explore/causes.h"
@@ -230,10 +231,13 @@ void Search::try_if_longer_suspect(std::size_t added) {
   Investigation& current = investigations_.front();
   if (current.suspects.size() != 1 || !finding_of(current).repeated_run.empty()) return;
   const Cell &cell = exploration_.cells[added], &was = exploration_.cells[current.suspects.front()];
-  if (cell.rules.size() == 1 && was.rules.size() == 1 && cell.result.point == was.result.point &&
-      cell.result.fault == was.result.fault && cell.victim == was.victim &&
-      duration_ms(cell.rules.front()) > duration_ms(was.rules.front()))
-    current.candidates.push_front({added});
+  if (cell.rules.size() != 1 || was.rules.size() != 1 || cell.result.point != was.result.point ||
+      cell.result.fault != was.result.fault || cell.victim != was.victim ||
+      duration_ms(cell.rules.front()) <= duration_ms(was.rules.front()))
+    return;
+  // It gets the suspect's further chances too. The first candidate may be in flight.
+  current.candidates.push_front({added});
+  std::ranges::replace(current.candidates | std::views::drop(2), current.suspects, CellList{added});
 }
 
 void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {

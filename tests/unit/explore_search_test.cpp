@@ -674,6 +674,36 @@ TEST_CASE("a longer pause that is added for a suspect runs next, unless the find
   CHECK(system.state.findings.at(0).cells == std::vector{repeats ? id : longer_id});
 }
 
+TEST_CASE("a longer pause takes over the further chances of its suspect") {
+  MadeUpSystem system;
+  const auto pause = std::ranges::find_if(system.state.cells, [](const Cell& cell) {
+    return cell.result.id.ends_with("/SIGSTOP/sender");
+  });
+  REQUIRE(pause != system.state.cells.end());
+  const std::string id = pause->result.id;
+  system.verdict = [&](const Ids&) {
+    return system.state.runs.size() == 1 ? VerdictKind::Fail : VerdictKind::Pass;
+  };
+  const Trial first{Purpose::Cells, cells_named(system.state, {id, kKill, kLostCommit})};
+  RunOutcome outcome = system.run(first);
+  outcome.held_its_message = true;
+  system.search.record(first, outcome);
+  const Trial second = system.search.next(60).value();
+  system.search.record(second, system.run(second));
+  chaos::experiment::ExploreScope longer =
+      chaos::experiment::explore_scope(system.explored).value();
+  longer.pause_ms = 90'000;
+  system.search.add(
+      {draft_longer_pauses(system.explored, longer, system.workload, system.state.observation),
+       {}});
+  system.explore();
+  const auto runs_of = [&system](const std::string& cell) {
+    return std::ranges::count(system.state.runs, std::vector{cell}, &RunEntry::cells);
+  };
+  CHECK(runs_of(id) == 1);
+  CHECK(runs_of(id + "/90000ms") == 3);
+}
+
 TEST_CASE("a failure that does not repeat still fails the exploration") {
   MadeUpSystem system;
   system.verdict = [&](const Ids&) {
