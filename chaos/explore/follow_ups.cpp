@@ -13,9 +13,9 @@
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
+#include "chaos/explore/longer_pauses.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
-#include "chaos/explore/retry_pauses.h"
 #include "chaos/explore/run_lessons.h"
 #include "chaos/explore/untried_calls.h"
 #include "chaos/record/system_files.h"
@@ -144,9 +144,7 @@ class FollowUps {
   void add_idle_taps() {
     std::vector<Cell> all = exploration_.cells;
     all.insert(all.end(), out_.cells.begin(), out_.cells.end());
-    std::ranges::move(
-        idle_tap_gaps(topology_of(explored_, scope_, workload_), exploration_.observation, all),
-        std::back_inserter(out_.cells));
+    add(idle_tap_gaps(topology_, exploration_.observation, all));
   }
 
   // What a system does during a recovery shows only once it has had one.
@@ -196,7 +194,7 @@ class FollowUps {
         std::ranges::move(provokers_of(provoked, one),
                           std::back_inserter(provokers[pass_of(provoked.step)]));
       }
-      add_longer_pauses(lessons->pauses.lease_ms);
+      add(longer_.beyond_lease(lessons->pauses.lease_ms, out_.cells));
       for (const std::string& what : untried_call_sentences(*lessons, exploration_.cells)) {
         if (!lists(exploration_.not_planned, what)) record::note_once(out_.not_planned, what);
       }
@@ -379,72 +377,19 @@ class FollowUps {
     return false;
   }
 
-  void add_longer_pauses(std::uint32_t lease_ms) {
-    if (lease_ms < scope_.pause_ms) return;
-    experiment::ExploreScope longer = scope_;
-    const std::uint64_t whole_s = std::uint64_t{lease_ms} * 5 / 4 / 1000 + 2;
-    longer.pause_ms =
-        static_cast<std::uint32_t>(std::min<std::uint64_t>(whole_s * 1000, scope_.most_pause_ms));
-    std::vector<Cell> cells =
-        draft_longer_pauses(explored_, longer, workload_, exploration_.observation);
-    std::erase_if(cells, [&](const Cell& cell) {
-      return count_planned([&](const Cell& other) {
-               return other.result.point == cell.result.point && other.victim == cell.victim &&
-                      other.result.fault == cell.result.fault &&
-                      duration_ms(other.rules.front()) > lease_ms;
-             }) > 0;
-    });
-    if (cells.empty()) return;
-    if (longer.pause_ms > lease_ms) return add_checked(std::move(cells));
-    out_.cells.push_back(gap_cell(
-        "pauses that outlast a lease",
-        formatted("after a kill an operation was stalled for %u ms, and a pause may last only %u "
-                  "ms. Shorten the lease, or raise `explore.pause_ms` and have that approved",
-                  lease_ms, scope_.most_pause_ms)));
-  }
-
   // A lease or a takeover may have been seen in any run.
   Status add_retry_pauses() {
-    const Topology topology = topology_of(explored_, scope_, workload_);
-    const PlanContext context{scope_, workload_, topology, exploration_.observation};
-    if (!has_retry_pauses(context, exploration_.version)) return {};
-    RetryPauses pauses;
-    for (const RunEntry& run : exploration_.runs) {
-      if (!has_binding_lessons(run)) continue;
-      const auto lessons = read_pause_lessons(workload_, exploration_, run, folder_ / run.folder);
-      if (!lessons) return lessons.error().with_context(run.folder);
-      pauses.add(*lessons);
-    }
-    const std::vector<const Cell*> too_short = pauses.too_short(context, exploration_);
-    if (too_short.empty()) return {};
-    add_pauses_beyond(pauses.least_ms(workload_), too_short);
+    const Result<RetryPauses> pauses = read_retry_pauses(context_, exploration_, folder_);
+    if (!pauses) return pauses.error();
+    add(longer_.beyond_retries(*pauses));
+    add(longer_.beyond_failover(*pauses));
     return {};
   }
 
-  // With a reserve, since a later run may measure a slightly longer lease.
-  void add_pauses_beyond(std::uint32_t least_ms, const std::vector<const Cell*>& too_short) {
-    experiment::ExploreScope longer = scope_;
-    longer.pause_ms = std::min((least_ms + 1999) / 1000 * 1000, scope_.most_pause_ms);
-    std::vector<Cell> cells =
-        draft_longer_pauses(explored_, longer, workload_, exploration_.observation);
-    std::erase_if(cells, [&too_short](const Cell& cell) {
-      return std::ranges::none_of(too_short, [&cell](const Cell* tried) {
-        return tried->rules.front().trigger == cell.rules.front().trigger;
-      });
-    });
-    if (longer.pause_ms >= least_ms && !cells.empty()) return add_checked(std::move(cells));
-    out_.cells.push_back(gap_cell(
-        "pauses that outlast the client's retries",
-        formatted("a retry may need %u ms to reach another replica, and a pause may last only %u "
-                  "ms. Lower the request's `timeout_ms`, or set `explore.pause_ms` above your "
-                  "longest lease plus twice that timeout plus 1 s, and have that approved",
-                  least_ms, scope_.most_pause_ms)));
-  }
+  void add(std::vector<Cell> cells) { std::ranges::move(cells, std::back_inserter(out_.cells)); }
 
   void add_checked(std::vector<Cell> cells) {
-    for (Cell& cell :
-         checked_cells(explored_, workload_, exploration_.observation, std::move(cells)))
-      out_.cells.push_back(std::move(cell));
+    add(checked_cells(explored_, workload_, exploration_.observation, std::move(cells)));
   }
 
   const experiment::Experiment& explored_;
@@ -452,6 +397,9 @@ class FollowUps {
   const WorkloadCells& workload_;
   const Exploration& exploration_;
   const std::filesystem::path folder_;
+  const Topology topology_ = topology_of(explored_, scope_, workload_);
+  const PlanContext context_{scope_, workload_, topology_, exploration_.observation};
+  const LongerPauses longer_{explored_, context_, exploration_};
   CellPlan out_;
 };
 

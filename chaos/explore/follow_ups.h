@@ -1,5 +1,5 @@
 // The cells that a run adds to the plan: second faults during a recovery, faults at the calls that
-// only a fault provokes, and pauses that outlast a lease or the client's retries.
+// only a fault provokes, and longer pauses.
 //
 // Invariant: whatever the run has shown and cannot get a cell becomes one that prevents a pass. A
 // run that shows nothing new adds nothing, so the plan reaches a fixed point.

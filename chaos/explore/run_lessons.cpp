@@ -39,6 +39,16 @@ Result<std::uint32_t> lease_of_run(const WorkloadCells& workload, const Explorat
   return read_lease_ms(run_dir, kills, *effects, exploration.observation);
 }
 
+std::vector<CellTrigger> triggers_of_senders(const CellRules& rules,
+                                             const std::set<std::size_t>& indexes) {
+  std::vector<CellTrigger> out;
+  for (const std::size_t i : indexes) {
+    if (i >= rules.size() || rules[i].target.kind != TargetKind::Sender) continue;
+    if (const std::optional<CellTrigger>& at = rules[i].trigger) out.push_back(*at);
+  }
+  return out;
+}
+
 bool has_recovery_cells(const WorkloadCells& workload, const Observation& observation,
                         const std::string& part) {
   return (workload.quorum && lists(workload.quorum->members, part)) ||
@@ -157,6 +167,12 @@ Result<PauseLessons> read_pause_lessons(const WorkloadCells& workload,
       continue;
     if (const std::optional<CellTrigger>& at = rules[one.rule].trigger)
       out.takeovers.push_back(*at);
+  }
+  if (exploration.version >= kUntriedTakeoversVersion && workload.retry_timeout_ms > 0) {
+    const Result<StallingPauses> pauses = read_stalling_pauses(run_dir, exploration.observation);
+    if (!pauses) return pauses.error();
+    out.answered = triggers_of_senders(rules, pauses->answered);
+    out.unanswered = triggers_of_senders(rules, pauses->unanswered);
   }
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (kills.empty()) return out;

@@ -19,6 +19,7 @@ namespace roulette::chaos::explore {
 struct PauseLessons {
   std::uint32_t lease_ms = 0;               // see stalls.h
   std::vector<CellTrigger> takeovers = {};  // of the pauses that a takeover has ended
+  std::vector<CellTrigger> answered = {}, unanswered = {};  // of senders; see StallingPauses
 };
 
 struct RunLessons {

@@ -73,6 +73,7 @@ struct WorkloadCells {
   bool recognises_repeats = false;  // the service can tell that a request is a repeated one
   // The client's timeout, if it repeats a request that may still be in progress. Otherwise 0.
   std::uint32_t retry_timeout_ms = 0;
+  std::string part_of_all_requests;  // the client calls only this part; empty if that is not known
   std::optional<Quorum> quorum;
   std::string effect_words = "complete an operation";  // after "no message was seen to"
   // Sentences: which of its own kinds are left out, and why. May be unset.

@@ -226,7 +226,7 @@ class Explorations(unittest.TestCase):
         forger = self.forger("correct")
         forger.stated["version"] = 1
         for key in ("skipped", "untested", "unapproved", "spared_parts", "waivers", "left_s",
-                    "untried_recoveries"):
+                    "untried_recoveries", "untried_takeovers"):
             del forger.stated[key]
         for entries, key in (("runs", "spent"), ("cells", "waited_ms"), ("cells", "surveyed")):
             for entry in forger.stated[entries]:

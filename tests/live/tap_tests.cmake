@@ -9,6 +9,10 @@ tool_test(NAME "careful replicas pass, also beside a tap without traffic" TIMEOU
   SLOW COMMAND replicas_test.py Replicas.test_careful)
 tool_test(NAME "a kill of another instance counts where the file intends it" TIMEOUT 200
   SLOW COMMAND replicas_test.py Replicas.test_intended)
+tool_test(NAME "explore finds an expired lock behind a sticky load balancer" TIMEOUT 900
+  SLOW COMMAND explore_takeover_test.py StickyReplicas.test_expired_lock)
+tool_test(NAME "a pass names the pauses that ended before a sticky load balancer failed over"
+  TIMEOUT 600 SLOW COMMAND explore_takeover_test.py StickyReplicas.test_named)
 tool_test(NAME "a Redis command is a point, and a point that never occurs lists those that did"
   TIMEOUT 200 SLOW COMMAND replicas_test.py Replicas.test_redis)
 tool_test(NAME "a tap on localhost serves IPv4 and IPv6" TIMEOUT 30

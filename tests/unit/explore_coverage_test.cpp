@@ -2523,6 +2523,229 @@ TEST_CASE("verify refuses a pass without the pauses that outlast the client's re
               "db.claim.answer.before") == (how == "missing" || how == "later lease"));
 }
 
+namespace {
+
+// A run with the longest pauses that `verify` requires at these calls.
+struct RetriedPauses {
+  RetriedPauses(Service service, const Sentences& calls, int for_s = 22)
+      : planned(std::move(service)) {
+    const CellPlan longer =
+        FollowedRun(planned, {"db.claim.answer.before/SIGSTOP/sender"}).follow_ups();
+    planned.state.runs.pop_back();
+    planned.add(longer);
+    run.emplace(planned, pauses_at(calls, for_s));
+  }
+  // 0 s stands for the planned length.
+  static Sentences pauses_at(const Sentences& calls, int for_s) {
+    Sentences out;
+    for (const std::string& call : calls)
+      out.push_back(call + ".answer.before/SIGSTOP/sender" +
+                    (for_s == 0 ? "" : "/" + std::to_string(for_s) + "000ms"));
+    return out;
+  }
+  // The pause of this rule lasts from 100 s to 122 s, or as many hundreds later.
+  void pause(std::int64_t rule, const char* ended_by = "limit") const {
+    const json proof{{"sent_us", seconds(100 * rule + 100).us},
+                     {"stopped", true},
+                     {"seen", {{"ended_by", ended_by}}}};
+    run->write("faults.ndjson", {{"rule", rule},
+                                 {"fired", true},
+                                 {"restarted_us", seconds(100 * rule + 122).us},
+                                 {"proof", proof}});
+  }
+  // An empty `told` stands for a timeout.
+  void request(const std::string& key, const char* intent, std::int64_t from_s, std::int64_t to_s,
+               const std::string& told) {
+    ++op;
+    run->write("history.ndjson", {{"type", "invoke"},
+                                  {"op", op},
+                                  {"key", key},
+                                  {"intent", intent},
+                                  {"t_us", seconds(from_s).us}});
+    json end{{"type", told.empty() ? "no_answer" : "answer"}, {"op", op}};
+    end["t_us"] = seconds(to_s).us;
+    if (!told.empty()) end["told"] = told;
+    run->write("history.ndjson", end);
+  }
+  void unanswered_pause(std::int64_t rule) {
+    pause(rule);
+    request("order " + std::to_string(rule), "new", 100 * rule + 99, 100 * rule + 123, "accepted");
+  }
+  [[nodiscard]] Exploration named() const {
+    Exploration out = planned.state;
+    REQUIRE(name_untried_takeovers(planned.service.file, planned.scope, planned.service.workload,
+                                   run->folder.path(), out)
+                .empty());
+    return out;
+  }
+
+  Planned planned;
+  std::optional<FollowedRun> run;
+  std::uint64_t op = 0;
+};
+
+// It pays before it answers. `store` sends nothing and is not called, like a sticky standby.
+Service with_idle_standby() {
+  Service service;
+  service.seen.accepted_ms = 1000;
+  for (Step& step : service.seen.steps) std::erase(step.receivers, "store");
+  return service;
+}
+
+}  // namespace
+
+TEST_CASE("a pause in which no retry got a result is named, and repeated beyond a failover") {
+  RetriedPauses pauses(with_idle_standby(), {"db.claim"});
+  struct Request {
+    const char* intent;
+    std::int64_t from_s, to_s;
+    const char* told;
+  };
+  const Request stalled{"new", 99, 109, ""}, resumed{"retry", 119, 123, "accepted"};
+  const auto [how, is_unanswered, requests] =
+      GENERATE_COPY(table<std::string, bool, std::vector<Request>>(
+          {{"accepted", false, {stalled, {"retry", 109, 110, "accepted"}}},
+           {"refused", false, {stalled, {"retry", 109, 110, "refused"}, resumed}},
+           {"takeover", false, {stalled, resumed}},
+           {"given up before", false, {{"new", 80, 90, ""}}},
+           {"begun later", false, {{"new", 101, 123, "accepted"}}},
+           {"late retry", false, {stalled, {"retry", 109, 110, "accepted"}, resumed}},
+           {"late retry of a duplicate",
+            false,
+            {{"new", 80, 81, "unknown"}, {"duplicate", 80, 81, "accepted"}, resumed}},
+           {"retried duplicate",
+            false,
+            {stalled, {"duplicate", 99, 109, ""}, {"retry", 109, 110, "accepted"}}},
+           {"slow beside a duplicate",
+            true,
+            {{"duplicate", 99, 109, ""}, {"new", 99, 101, "accepted"}}},
+           {"timeouts", true, {stalled, resumed}},
+           {"errors", true, {stalled, {"retry", 109, 110, "unknown"}, resumed}},
+           {"poll", true, {stalled, {"poll", 99, 101, "accepted"}, resumed}},
+           {"accepted duplicate", true, {stalled, {"duplicate", 99, 100, "accepted"}}},
+           {"paused duplicate",
+            true,
+            {{"duplicate", 99, 109, ""}, {"new", 99, 100, "accepted"}}}}));
+  CAPTURE(how);
+  pauses.pause(0, how == "takeover" ? "takeover" : "limit");
+  pauses.request("other", "new", 99, 100, "accepted");
+  for (const Request& one : requests)
+    pauses.request("a", one.intent, one.from_s, one.to_s, one.told);
+  CHECK(ids_in(pauses.run->follow_ups()) ==
+        (is_unanswered ? RetriedPauses::pauses_at({"db.claim"}, 81) : kNoSentences));
+  const Exploration named = pauses.named();
+  CHECK(named.untried_takeovers ==
+        (is_unanswered ? Sentences{"db.claim.answer.before"} : kNoSentences));
+  CHECK(named.not_planned.size() ==
+        pauses.planned.state.not_planned.size() + (is_unanswered ? 1 : 0));
+}
+
+TEST_CASE("a pause without a result is only named if no longer one is possible or can help") {
+  const std::string why = GENERATE("approval", "database", "stop rule", "older");
+  CAPTURE(why);
+  Service service = with_idle_standby();
+  if (why == "database") service.seen.steps.front().receivers = {"store"};
+  RetriedPauses pauses(service, {"db.claim"});
+  pauses.unanswered_pause(0);
+  if (why == "approval") {
+    pauses.planned.scope.most_pause_ms = 30'000;
+    CHECK(ids_in(pauses.run->follow_ups()) == RetriedPauses::pauses_at({"db.claim"}, 30));
+    pauses.planned.scope.most_pause_ms = 22'000;
+  }
+  if (why == "stop rule") pauses.planned.service.file.stop.emplace_back();
+  if (why == "older") pauses.planned.state.version = kUnrelatedFilesVersion;
+  CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
+  CHECK(pauses.named().untried_takeovers.size() == (why == "older" ? 0 : 1));
+}
+
+TEST_CASE("a service that pays later gets a pause beyond a failover if a part may be a standby") {
+  const std::string other = GENERATE("idle", "checked", "checked by chance", "worker", "database",
+                                     "not behind a balancer");
+  CAPTURE(other);
+  Service service = with_idle_standby();
+  service.seen.accepted_ms = Service().seen.accepted_ms;
+  if (other == "not behind a balancer") service.workload.part_of_all_requests = "api";
+  if (other == "worker") service.seen.steps.back().senders = {"store"};
+  if (other == "database") service.seen.steps.front().receivers = {"store"};
+  if (other == "checked by chance") {
+    Step& check = service.seen.steps.emplace_back(step_of("db.health", StepKind::Request));
+    check.senders.clear();
+    check.incidental = true;
+  }
+  if (other == "checked") {
+    Step& check = service.seen.background.emplace_back(step_of("db.health", StepKind::Request));
+    check.senders.clear();
+  }
+  RetriedPauses pauses(service, {"db.insert"}, 0);
+  pauses.unanswered_pause(0);
+  const bool may_be_standby = other != "database" && other != "not behind a balancer";
+  CHECK(ids_in(pauses.run->follow_ups()) ==
+        (may_be_standby ? RetriedPauses::pauses_at({"db.insert"}, 81) : kNoSentences));
+  CHECK(pauses.named().untried_takeovers.size() == (other == "not behind a balancer" ? 0 : 1));
+}
+
+TEST_CASE("the client calls a part directly if no other part is probed at the requests' address") {
+  const auto [api_port, store_port, request, part] =
+      GENERATE(table<int, int, std::string, std::string>(
+          {{5, 3, R"(url: "http://localhost:5/")", "api"},
+           {5, 3, R"(url: "http://127.0.0.1:4/")", "store"},  // through a tap
+           {6, 3, R"(url: "http://127.0.0.1:5/")", ""},
+           {5, 5, R"(url: "http://127.0.0.1:5/")", ""},
+           {5, 6, R"(urls: ["http://127.0.0.1:5/", "http://127.0.0.1:6/"])", ""}}));
+  std::string text = kPayouts;
+  const auto replace = [&text](const std::string& old, const std::string& by) {
+    text.replace(text.find(old), old.size(), by);
+  };
+  replace("[payout-api]", formatted(R"([m], ready: {tcp: "127.0.0.1:%d"})", api_port));
+  replace("[payout-store]", formatted(R"([m], ready: {tcp: "127.0.0.1:%d"})", store_port));
+  replace(R"(url: "http://127.0.0.1:5/")", request);
+  CHECK(Service(text.c_str()).workload.part_of_all_requests == part);
+  CHECK(Service(on_host(text, true).c_str()).workload.part_of_all_requests.empty());
+}
+
+TEST_CASE("pauses beyond a failover go on only while retries get a result in them") {
+  RetriedPauses pauses(with_idle_standby(), {"db.insert", "db.claim", "node.pay"});
+  for (const std::int64_t rule : {0, 1, 2}) pauses.unanswered_pause(rule);
+  const CellPlan first = pauses.run->follow_ups();
+  REQUIRE(ids_in(first) == RetriedPauses::pauses_at({"db.claim", "db.insert"}, 81));
+  Search(pauses.planned.state, pauses.planned.service.workload).add(first);
+  CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
+  pauses.planned.add({});
+  pauses.unanswered_pause(3);
+  const std::string second = GENERATE("failover", "unanswered", "met no request", "unproven");
+  CAPTURE(second);
+  pauses.pause(4);
+  if (second != "met no request") {
+    pauses.request("a", "new", 499, 509, "");
+    pauses.request("a", "retry", 509, second == "unanswered" ? 523 : 510, "accepted");
+  }
+  if (second == "unproven") {
+    pauses.planned.state.cells.back().result.status = chaos::record::CellStatus::Unproven;
+    pauses.planned.state.cells.back().attempts = kMostAttempts;
+  }
+  CHECK(ids_in(pauses.run->follow_ups()) ==
+        (second == "failover" ? RetriedPauses::pauses_at({"node.pay"}, 81) : kNoSentences));
+  if (second != "unproven")
+    CHECK(pauses.named().untried_takeovers.size() == (second == "failover" ? 2 : 3));
+}
+
+TEST_CASE("verify refuses a pass that names other points than those without a takeover") {
+  RetriedPauses pauses(with_idle_standby(), {"db.claim"});
+  pauses.unanswered_pause(0);
+  const std::size_t points = GENERATE(0U, 1U, 2U);
+  Exploration state = pauses.named();
+  state.untried_takeovers.resize(points, "node.pay.answer.before");
+  const RunEntry followed = state.runs.back();
+  std::swap(state.runs.back(), state.runs.at(state.runs.size() - 2));  // the closing run is last
+  REQUIRE(verdict_of(state) == chaos::judge::VerdictKind::Pass);
+  auto claims = pauses.planned.claims(state);
+  REQUIRE(claims.check_lessons(followed, pauses.run->folder / "runs/2") == kNoSentences);
+  CHECK(lists(claims.check_untested(), "`untried_takeovers` is not what its runs leave out") ==
+        (points != 1));
+  CHECK(
+      lists(claims.caveats().not_covered, untried_takeovers_sentence({"db.claim.answer.before"})));
+}
+
 TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but not in version 2") {
   Service service;
   service.seen.steps.at(3).hand_over = true;

@@ -149,7 +149,7 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
     const char* message;
   };
   for (const Damage& damage : std::vector<Damage>{
-           {"/version", 12, "version must be 1 to 11"},
+           {"/version", 13, "version must be 1 to 12"},
            {"/verdict", "pass", "verdict must be fail"},
            {"/extra", 1, "extra is not a known key"},
            {"/used_s", -1, "used_s must be a number"},
@@ -306,6 +306,13 @@ TEST_CASE("a pass names the parts whose recovery has untried system calls") {
   exploration.untried_recoveries = {"api", "db"};
   CHECK_THAT(summary_of(parse_exploration(exploration_json(exploration), "explore.json").value()),
              Catch::EndsWith("; some system calls in the recovery of api, db not tested"));
+}
+
+TEST_CASE("a pass counts the points at which no takeover was tested") {
+  Exploration exploration = all_cells_held();
+  exploration.untried_takeovers = {"db.lock.answer.before", "node.pay.request.before"};
+  CHECK_THAT(summary_of(parse_exploration(exploration_json(exploration), "explore.json").value()),
+             Catch::EndsWith("; a takeover at 2 points not tested"));
 }
 
 TEST_CASE("a run's copy is one that --copies can make") {

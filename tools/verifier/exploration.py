@@ -23,7 +23,7 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 11
+FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 12
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
@@ -77,6 +77,7 @@ class Explored(TypedDict):
     spared_parts: List[str]
     waivers: List[str]
     untried_recoveries: List[str]  # from version 6 on
+    untried_takeovers: List[str]  # from version 12 on
     observation: Record
 
 
@@ -174,7 +175,7 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 11")
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 12")
         if stated["version"] > NEWEST_EXPLORATION_VERSION:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
@@ -247,10 +248,13 @@ class Exploration:
         parts = self.stated["observation"].get("not_intercepted")
         rare = len(self.stated["observation"].get("rare", []))
         untried = ", ".join(self.stated.get("untried_recoveries", []))
-        return ("; system calls and power loss of %s not tested" % ", ".join(parts) if parts
-                else "") + ("; %d rare point%s not tested" % (rare, "" if rare == 1 else "s")
-                            if rare else "") + (
-            "; some system calls in the recovery of %s not tested" % untried if untried else "")
+        takeovers = len(self.stated.get("untried_takeovers", []))
+        return "".join("; %s not tested" % what for is_named, what in (
+            (parts, "system calls and power loss of " + ", ".join(parts or [])),
+            (rare, "%d rare point%s" % (rare, "" if rare == 1 else "s")),
+            (untried, "some system calls in the recovery of " + untried),
+            (takeovers, "a takeover at %d point%s" % (takeovers, "" if takeovers == 1 else "s")))
+            if is_named)
 
     def strength(self) -> str:
         """The kinds of its held cells, whose faults check_bundle() has seen proven."""
@@ -294,6 +298,7 @@ class Exploration:
             "that each recovery has its second faults, and that the version is the true one",
             "that each call which a fault provoked has its cells, and that pauses outlast leases",
             "that `untried_recoveries` has each part with a system call that no cell tried",
+            "that `untried_takeovers` has each point whose pause left a request without a result",
             "that the closing run restarts each part that keeps running, and is long enough",
             "that `waivers` has %s if the scope allows no such restart" % RESTART_WAIVER,
             "that each connection of a container has a tap, or else the waiver " + TAP_WAIVER,

@@ -278,8 +278,13 @@ Sentences Claims::check_untested() {
   for (const explore::Cell& gap : untried_calls_.gaps(exploration_.version))
     out.push_back("it passes without " + gap.result.fault);
   const explore::Topology topology = explore::topology_of(explored_, scope_, workload_);
-  for (const Cell* pause : retry_pauses_.too_short(
-           {scope_, workload_, topology, exploration_.observation}, exploration_))
+  const explore::PlanContext context{scope_, workload_, topology, exploration_.observation};
+  const Sentences takeovers = retry_pauses_.untried_takeovers(context, exploration_);
+  if (exploration_.untried_takeovers != takeovers)
+    out.emplace_back("`untried_takeovers` is not what its runs leave out");
+  if (!takeovers.empty())
+    record::note_once(caveats_.not_covered, explore::untried_takeovers_sentence(takeovers));
+  for (const Cell* pause : retry_pauses_.too_short(context, exploration_))
     out.push_back("it passes without a pause that outlasts the client's retries at " +
                   pause->result.point);
   for (const std::string& what : untried_calls_.sentences())

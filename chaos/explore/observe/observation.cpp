@@ -383,6 +383,18 @@ bool has_point(const std::vector<Step>& steps, const std::string& point) {
   return std::ranges::find(steps, point, &Step::point) != steps.end();
 }
 
+bool only_answers(const Observation& observation, const std::string& part) {
+  bool answers = false;
+  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+    for (const Step& step : *steps) {
+      if (!is_message(step) || step.client) continue;
+      if (std::ranges::count(step.senders, part) > 0) return false;
+      answers = answers || std::ranges::count(step.receivers, part) > 0;
+    }
+  }
+  return answers;
+}
+
 bool has_rare_point(const Observation& observation, const std::string& tap) {
   return std::ranges::any_of(
       observation.rare, [&](const std::string& point) { return point.starts_with(tap + "."); });

@@ -123,6 +123,8 @@ struct Observation {
 [[nodiscard]] std::string first_points(const std::vector<std::string>& points);
 [[nodiscard]] bool has_point(const std::vector<Step>& steps, const std::string& point);
 [[nodiscard]] bool has_rare_point(const Observation& observation, const std::string& tap);
+// Whether the part receives calls and makes none, as a database does.
+[[nodiscard]] bool only_answers(const Observation& observation, const std::string& part);
 
 // How an operation takes effect.
 enum class Effect : std::uint8_t {

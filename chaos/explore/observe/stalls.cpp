@@ -11,6 +11,7 @@ namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::int64_t kRestartSlackUs = 1'000'000;  // beyond the usual time of an operation
+constexpr std::int64_t kStallMarginUs = 1'000'000;   // beyond the usual time of an acceptance
 
 struct TimedOperation {
   std::int64_t requested_us = 0, effect_us = 0;
@@ -63,6 +64,59 @@ Result<std::vector<TimedOperation>> accepted_requests(const std::string& run_dir
   });
   if (!read) return read.error();
   return out;
+}
+
+// A request and its retries, until one had a result.
+struct Attempts {
+  std::int64_t first_us = 0;
+  std::int64_t last_us = 0;  // when the last one ended
+  bool has_result = false;
+
+  [[nodiscard]] bool outlast(std::int64_t from_us, std::int64_t to_us) const {
+    return first_us <= from_us && last_us >= (has_result ? to_us : from_us);
+  }
+};
+
+// A duplicate is sent at once, before a lock can have expired. So its result shows no takeover.
+struct AllAttempts {
+  std::map<std::string, Attempts> own, duplicates;  // by key
+};
+
+Result<AllAttempts> attempts_of(const std::string& run_dir) {
+  AllAttempts out;
+  std::map<std::uint64_t, std::pair<std::string, Attempts*>> requests;  // by op, with the key
+  std::set<std::string> accepted;  // a later retry of these is a fault of the client
+  const Status read = for_each_line(run_dir + "/history.ndjson", [&](record::FieldReader& line) {
+    const std::string_view type = record::history_type(line);
+    const auto end = line.read<record::RequestEnd>();
+    if (type == record::InvokeLine::kType) {
+      const auto request = line.read<record::InvokeLine>();
+      const std::string key(request.key);
+      const bool is_own = request.intent == "new" || request.intent == "retry";
+      if ((!is_own && request.intent != "duplicate") || accepted.contains(key)) return;
+      Attempts& attempts =
+          (is_own ? out.own : out.duplicates).try_emplace(key, Attempts{end.t_us}).first->second;
+      if (attempts.has_result) return;
+      attempts.last_us = INT64_MAX;
+      requests[end.op] = {key, &attempts};
+    } else if (type == record::AnswerLine::kType || type == record::NoAnswerLine::kType) {
+      const auto request = requests.find(end.op);
+      if (request == requests.end()) return;
+      const auto& [key, attempts] = request->second;
+      const std::string_view outcome = line.read<record::AnswerLine>().outcome;
+      if (outcome == "accepted") accepted.insert(key);
+      attempts->last_us = end.t_us;
+      attempts->has_result = outcome == "accepted" || outcome == "refused";
+    }
+  });
+  if (!read) return read.error();
+  return out;
+}
+
+bool any_outlast(const std::map<std::string, Attempts>& all, std::int64_t from_us,
+                 std::int64_t to_us) {
+  return std::ranges::any_of(all,
+                             [&](const auto& one) { return one.second.outlast(from_us, to_us); });
 }
 
 std::uint32_t whole_ms(std::int64_t us) {
@@ -118,6 +172,27 @@ Result<std::uint32_t> read_outage_ms(const std::string& run_dir, const std::set<
       lease_us = std::max(lease_us, until_us - kill->sent_us);
   }
   return whole_ms(lease_us);
+}
+
+Result<StallingPauses> read_stalling_pauses(const std::string& run_dir,
+                                            const Observation& observation) {
+  Result<std::vector<record::FaultLine>> pauses = read_injected_faults(run_dir);
+  if (!pauses) return pauses.error();
+  std::erase_if(*pauses, [](const record::FaultLine& fault) { return !fault.stopped; });
+  StallingPauses out;
+  if (pauses->empty()) return out;
+  const Result<AllAttempts> attempts = attempts_of(run_dir);
+  if (!attempts) return attempts.error();
+  const std::int64_t usual_us = std::int64_t{observation.accepted_ms} * 1000 + kStallMarginUs;
+  for (const record::FaultLine& pause : *pauses) {
+    const std::int64_t from_us = pause.sent_us, to_us = pause.restarted_us.value_or(from_us);
+    const bool is_outlasted = any_outlast(attempts->own, from_us, to_us);
+    if (!is_outlasted && any_outlast(attempts->own, from_us, from_us + usual_us))
+      out.answered.insert(pause.rule);
+    else if (is_outlasted || any_outlast(attempts->duplicates, from_us, to_us))
+      out.unanswered.insert(pause.rule);
+  }
+  return out;
 }
 
 }  // namespace roulette::chaos::explore

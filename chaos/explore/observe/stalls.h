@@ -36,4 +36,13 @@ inline constexpr std::uint64_t kOutageLeaseVersion = 5;
                                                    const std::vector<std::string>& spare,
                                                    const Observation& observation);
 
+// The pauses that held up a request, as indexes of the run's faults. A result is an acceptance or a
+// refusal.
+struct StallingPauses {
+  std::set<std::size_t> answered;    // each such request got a result during the pause
+  std::set<std::size_t> unanswered;  // the others
+};
+[[nodiscard]] Result<StallingPauses> read_stalling_pauses(const std::string& run_dir,
+                                                          const Observation& observation);
+
 }  // namespace roulette::chaos::explore

@@ -211,6 +211,8 @@ void members(MaybeConst<Exploration> auto& exploration, std::uint64_t version, a
   if (version >= kMeasuredVersion) member("waivers", exploration.waivers);
   if (version >= kAllRecoveryCallsVersion)
     member("untried_recoveries", exploration.untried_recoveries);
+  if (version >= kUntriedTakeoversVersion)
+    member("untried_takeovers", exploration.untried_takeovers);
   member("observation", exploration.observation);
 }
 

@@ -67,6 +67,9 @@ std::string unobserved_words(const Exploration& exploration) {
   if (!exploration.untried_recoveries.empty())
     out += "; some system calls in the recovery of " +
            joined(exploration.untried_recoveries, ", ") + " not tested";
+  if (!exploration.untried_takeovers.empty())
+    out +=
+        "; a takeover at " + counted(exploration.untried_takeovers.size(), "point") + " not tested";
   return out;
 }
 

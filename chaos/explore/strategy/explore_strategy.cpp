@@ -25,6 +25,7 @@
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/repairs.h"
+#include "chaos/explore/retry_pauses.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
@@ -402,6 +403,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   add_and_warn({untapped_gaps(explored_, scope_, end.run_dir), {}});
   if (verdict_of(state_) != judge::VerdictKind::Pass) return {};
   search_.add({name_untried_calls(explored_, workload_, folder_.path, state_), {}});
+  search_.add({name_untried_takeovers(explored_, scope_, workload_, folder_.path, state_), {}});
   return {};
 }
 

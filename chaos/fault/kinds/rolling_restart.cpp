@@ -15,19 +15,6 @@ namespace {
 
 constexpr std::uint32_t kRolloutDownMs = 100;
 
-// Such as a database, which is not deployed with the service.
-bool only_answers(const explore::Observation& observation, const std::string& part) {
-  bool answers = false;
-  for (const std::vector<explore::Step>* steps : {&observation.steps, &observation.background}) {
-    for (const explore::Step& step : *steps) {
-      if (!is_message(step) || step.client) continue;
-      if (explore::lists(step.senders, part)) return false;
-      answers = answers || explore::lists(step.receivers, part);
-    }
-  }
-  return answers;
-}
-
 std::vector<std::string> deployed_parts(const explore::PlanContext& context) {
   const std::optional<explore::Quorum>& quorum = context.workload.quorum;
   std::vector<std::string> out;
