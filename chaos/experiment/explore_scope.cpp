@@ -117,6 +117,7 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
     if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
   }
   out.pause_ms = object.value("pause_ms", terms.pause_ms);
+  read_key(object, "takeover_pause_ms", out.takeover_pause_ms);
   return unpausable_part_defect(out, system);
 }
 
@@ -142,6 +143,10 @@ bool ExploreScope::hits(const std::string& part) const {
 
 bool ExploreScope::allows(const std::string& kind) const {
   return lists(kinds, kind);
+}
+
+std::uint32_t ExploreScope::takeover_pause_within(std::uint32_t most_ms) const {
+  return std::min(most_ms, takeover_pause_ms > 0 ? takeover_pause_ms : kLongestWaitMs);
 }
 
 Result<ExploreScope> explore_scope(const Experiment& experiment) {

@@ -32,9 +32,12 @@ struct ExploreScope {
   std::vector<std::string> procedure_taps = {};    // whose servers no operation uses
   std::vector<std::string> standby_taps = {};      // that operations use only after a failover
   std::vector<std::string> untested_repairs = {};  // parts whose starts may leave changes unmet
+  std::uint32_t takeover_pause_ms = 0;  // of a pause that must outlast a failover; 0: the default
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;
+  // The length of a pause that must outlast a failover, where more than `most_ms` is of no use.
+  [[nodiscard]] std::uint32_t takeover_pause_within(std::uint32_t most_ms) const;
 };
 
 // The registry's kinds with the use that a workload has for them, then the workload's own.

@@ -43,6 +43,7 @@ struct PartTarget {
   bool replicated = false;    // it may have several instances
   std::uint32_t victims = 1;  // instances that one fault hits
   std::string host_address;   // the name or address at which its host is reached, if it has one
+  std::string service_name;   // the host name of its only instance; may be empty
 
   // ---- faults besides a kill; its control has the capability (targets/system/capabilities.h) ----
   bool pausable = false;

@@ -382,7 +382,7 @@ class FollowUps {
     const Result<RetryPauses> pauses = read_retry_pauses(context_, exploration_, folder_);
     if (!pauses) return pauses.error();
     add(longer_.beyond_retries(*pauses));
-    add(longer_.beyond_failover(*pauses));
+    add(longer_.beyond_failover(*pauses, out_.cells));
     return {};
   }
 

@@ -2,34 +2,37 @@
 #include "chaos/explore/longer_pauses.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "chaos/explore/checked_cells.h"
-#include "chaos/explore/topology.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
-// A sticky load balancer sends each retry to the paused replica until its health checks have
-// failed. With common settings that takes 5 to 60 s.
-constexpr std::uint32_t kFailoverMs = 60'000;
-// A lock that never expires lets no retry through, and each such pause costs a minute.
-constexpr std::ptrdiff_t kMostFailoversInVain = 2;
-
-// A liveness probe or a stop rule may end a pause that is longer than the user has chosen. That
-// would make a correct service inconclusive.
-bool may_end_long_pauses(const experiment::Experiment& explored, const Topology& topology) {
-  return !explored.stop.empty() ||
-         std::ranges::any_of(topology.parts, [](const ExploredPart& part) {
-           return part.in_pods && !part.is_dependency;
-         });
+// Before kTakeoverPausesVersion, one sender's pause stands for all those with its trigger.
+bool has_aim_of(const std::vector<const Cell*>& cells, const CellRule& pause,
+                std::uint64_t version) {
+  return std::ranges::any_of(cells, [&](const Cell* other) {
+    const CellRule& rule = other->rules.front();
+    return rule.trigger == pause.trigger &&
+           (version < kTakeoverPausesVersion || rule.among == pause.among);
+  });
 }
 
-bool has_trigger_of(const std::vector<const Cell*>& cells, const Cell& cell) {
-  return std::ranges::any_of(cells, [&cell](const Cell* other) {
-    return other->rules.front().trigger == cell.rules.front().trigger;
-  });
+bool differ_only_in_length(const Cell& a, const Cell& b) {
+  return a.result.point == b.result.point && a.victim == b.victim &&
+         a.result.fault == b.result.fault;
+}
+
+Cell failover_gap(const PauseWithoutTakeover& pause, std::uint32_t most_ms) {
+  return gap_cell(
+      "pauses that outlast a failover",
+      formatted("no other replica took over during the pause at %s. That may need %u ms, and a "
+                "pause may last only %u ms. Set `explore.takeover_pause_ms` above the failover "
+                "time plus twice the request's `timeout_ms` plus 1 s, and have that approved",
+                pause.cell->result.point.c_str(), pause.least_ms, most_ms));
 }
 
 }  // namespace
@@ -44,8 +47,7 @@ std::vector<Cell> LongerPauses::beyond_lease(std::uint32_t lease_ms,
   std::vector<Cell> cells = draft(pause_ms);
   std::erase_if(cells, [&](const Cell& cell) {
     const auto stands_for_it = [&](const Cell& other) {
-      return other.result.point == cell.result.point && other.victim == cell.victim &&
-             other.result.fault == cell.result.fault && duration_ms(other.rules.front()) > lease_ms;
+      return differ_only_in_length(other, cell) && duration_ms(other.rules.front()) > lease_ms;
     };
     return std::ranges::any_of(exploration_.cells, stands_for_it) ||
            std::ranges::any_of(added, stands_for_it);
@@ -55,7 +57,8 @@ std::vector<Cell> LongerPauses::beyond_lease(std::uint32_t lease_ms,
   return {gap_cell(
       "pauses that outlast a lease",
       formatted("after a kill an operation was stalled for %u ms, and a pause may last only %u "
-                "ms. Shorten the lease, or raise `explore.pause_ms` and have that approved",
+                "ms. Shorten the lease, or set `explore.takeover_pause_ms` above it and have that "
+                "approved",
                 lease_ms, scope.most_pause_ms))};
 }
 
@@ -70,34 +73,38 @@ std::vector<Cell> LongerPauses::beyond_retries(const RetryPauses& pauses) const 
   if (pause_ms >= least_ms && !cells.empty()) return checked(std::move(cells));
   return {gap_cell(
       "pauses that outlast the client's retries",
-      formatted("a retry may need %u ms to reach another replica, and a pause may last only %u "
-                "ms. Lower the request's `timeout_ms`, or set `explore.pause_ms` above your "
-                "longest lease plus twice that timeout plus 1 s, and have that approved",
-                least_ms, most_ms))};
+      formatted(
+          "a retry may need %u ms to reach another replica, and a pause may last only %u "
+          "ms. Lower the request's `timeout_ms`, or set `explore.takeover_pause_ms` above your "
+          "longest lease plus twice that timeout plus 1 s, and have that approved",
+          least_ms, most_ms))};
 }
 
-std::vector<Cell> LongerPauses::beyond_failover(const RetryPauses& pauses) const {
-  if (may_end_long_pauses(explored_, context_.topology)) return {};
-  const std::uint32_t pause_ms =
-      std::min(with_retries_ms(kFailoverMs, context_.workload), context_.scope.most_pause_ms);
-  std::ptrdiff_t spare = kMostFailoversInVain;
-  std::vector<const Cell*> shorter;
-  const std::vector<const Cell*> too_short = pauses.too_short(context_, exploration_);
-  for (const auto& [pause, may_have_standby] : longest_retry_pauses(context_, exploration_)) {
-    const bool has_held = pause->result.status == record::CellStatus::Exercised;
-    const bool lacks_takeover = pauses.lacks_takeover(*pause);
-    if (duration_ms(pause->rules.front()) >= pause_ms) {
-      if (!has_held || lacks_takeover) --spare;
-    } else if (has_held && lacks_takeover && may_have_standby &&
-               !has_trigger_of(too_short, *pause)) {
-      shorter.push_back(pause);
+std::vector<Cell> LongerPauses::beyond_failover(const RetryPauses& pauses,
+                                                const std::vector<Cell>& added) const {
+  const std::uint32_t most_ms = context_.scope.most_pause_ms;
+  std::vector<Cell> out;
+  std::map<std::uint32_t, std::vector<const Cell*>> shorter;  // by the length that is due
+  for (const PauseWithoutTakeover& pause : pauses.without_takeover(context_, exploration_)) {
+    const Cell& cell = *pause.cell;
+    const auto is_longer = [&cell](const Cell& other) {
+      return differ_only_in_length(other, cell);
+    };
+    if (!pause.is_too_short() || cell.result.status != record::CellStatus::Exercised ||
+        std::ranges::any_of(added, is_longer))
+      continue;
+    if (duration_ms(cell.rules.front()) < most_ms)
+      shorter[std::min(pause.least_ms, most_ms)].push_back(&cell);
+    else if (out.empty() && exploration_.version >= kTakeoverPausesVersion)
+      out.push_back(failover_gap(pause, most_ms));
+  }
+  for (const auto& [pause_ms, cells] : shorter) {
+    for (Cell& cell : checked(draft_at(cells, pause_ms))) {
+      cell.sentence += ". A shorter pause showed no takeover; see `explore.takeover_pause_ms`";
+      out.push_back(std::move(cell));
     }
   }
-  if (spare <= 0 || shorter.empty()) return {};
-  std::vector<Cell> cells = draft_at(shorter, pause_ms);
-  std::ranges::stable_sort(cells, std::ranges::greater{}, &Cell::danger);
-  if (std::ssize(cells) > spare) cells.erase(cells.begin() + spare, cells.end());
-  return checked(std::move(cells));
+  return out;
 }
 
 std::vector<Cell> LongerPauses::draft(std::uint32_t pause_ms) const {
@@ -109,7 +116,9 @@ std::vector<Cell> LongerPauses::draft(std::uint32_t pause_ms) const {
 std::vector<Cell> LongerPauses::draft_at(const std::vector<const Cell*>& shorter,
                                          std::uint32_t pause_ms) const {
   std::vector<Cell> out = draft(pause_ms);
-  std::erase_if(out, [&shorter](const Cell& cell) { return !has_trigger_of(shorter, cell); });
+  std::erase_if(out, [&](const Cell& cell) {
+    return !has_aim_of(shorter, cell.rules.front(), exploration_.version);
+  });
   return out;
 }
 

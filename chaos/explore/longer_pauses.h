@@ -24,7 +24,8 @@ class LongerPauses {
   [[nodiscard]] std::vector<Cell> beyond_lease(std::uint32_t lease_ms,
                                                const std::vector<Cell>& added) const;
   [[nodiscard]] std::vector<Cell> beyond_retries(const RetryPauses& pauses) const;
-  [[nodiscard]] std::vector<Cell> beyond_failover(const RetryPauses& pauses) const;
+  [[nodiscard]] std::vector<Cell> beyond_failover(const RetryPauses& pauses,
+                                                  const std::vector<Cell>& added) const;
 
  private:
   [[nodiscard]] std::vector<Cell> draft(std::uint32_t pause_ms) const;

@@ -16,6 +16,7 @@
 #include "chaos/explore/omissions.h"
 #include "chaos/explore/places.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/explore/takeover_steps.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -368,6 +369,7 @@ class Planner {
     }
     offer(Site::Workload, {});
     if (workload_.not_planned) out_.not_planned = workload_.not_planned(context_);
+    if (shortens_pauses_of_members(context_)) out_.not_planned.emplace_back(kShortenedPauses);
     if (workload_.recognises_repeats)
       offer(Site::Client, situation_at({}, {TargetKind::Workload, kClientTarget}));
     else

@@ -5,87 +5,51 @@
 #include <iterator>
 #include <set>
 
-#include "chaos/explore/places.h"
 #include "chaos/explore/plan.h"
+#include "chaos/explore/takeover_steps.h"
 #include "chaos/explore/topology.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
-constexpr std::uint64_t kRetryPausesVersion = 11;
-// A load balancer may send the first retry to the paused replica again.
-constexpr std::uint32_t kRetriesInPause = 2;
-constexpr std::uint32_t kRetryMarginMs = 1000;  // for the last retry to be carried out
+// The pauses of one step's sender.
+class PausesAt {
+ public:
+  PausesAt(const Step& step, std::uint64_t version) : step_(step), version_(version) {}
 
-template <class Test>
-bool has_irreversible_step(const Observation& observation, const Test& test) {
-  const auto is_it = [&test](const Step& step) { return step.irreversible && test(step); };
-  return std::ranges::any_of(observation.steps, is_it) ||
-         std::ranges::any_of(observation.background, is_it);
-}
-
-// An idle standby sends nothing, so any other part may be one. But a service that answers before it
-// acts usually has a queue or a database as its other part.
-bool may_have_replica(const PlanContext& context, const Step& step) {
-  if (std::ranges::count(context.topology.parts, false, &ExploredPart::is_dependency) < 2)
-    return false;
-  const Observation& observation = context.observation;
-  return step.senders.size() > 1 || step.some_operations || !context.topology.leaders.empty() ||
-         has_irreversible_step(observation, [&observation](const Step& one) {
-           return one.at_ms <= observation.accepted_ms;
-         });
-}
-
-// Then no other part can get a retry while the sender is paused.
-bool is_sent_by_only_endpoint(const PlanContext& context, const Step& step) {
-  return step.senders == std::vector{context.workload.part_of_all_requests};
-}
-
-// Behind a sticky load balancer, a replica may be idle, answer only health checks, or be seen only
-// as a worker. So any other part can be one, except a database.
-bool may_have_standby(const PlanContext& context, const Step& step) {
-  const Observation& observation = context.observation;
-  const auto may_be_one = [&](const ExploredPart& part) {
-    const auto calls_it = [&part](const Step& one) {
-      return !one.incidental && lists(one.receivers, part.name);
-    };
-    const bool is_database =
-        only_answers(observation, part.name) && std::ranges::any_of(observation.steps, calls_it);
-    return !part.is_dependency && !is_database && !lists(step.senders, part.name);
-  };
-  return step.senders.size() > 1 || std::ranges::any_of(context.topology.parts, may_be_one);
-}
-
-// The steps of one replica alone have no place in the order of an operation, but they have a time.
-bool awaits_retry(const PlanContext& context, const FaultPlace& place) {
-  const Step& step = *place.step;
-  const auto is_later = [&step](const Step& other) { return other.at_ms >= step.at_ms; };
-  const bool precedes_effect = step.some_operations
-                                   ? has_irreversible_step(context.observation, is_later)
-                                   : place.waits_to_effect && !place.background;
-  return precedes_effect && step.at_ms <= context.observation.accepted_ms;
-}
-
-// A replica may be missing from the file, so a pass also names steps for which none is seen.
-std::vector<const Step*> steps_before_retry(const PlanContext& context, std::uint64_t version) {
-  std::vector<const Step*> out;
-  if (version < kRetryPausesVersion || context.workload.retry_timeout_ms == 0) return out;
-  for (const FaultPlace& place : places_of(context.workload.operation, context.observation)) {
-    if (awaits_retry(context, place) &&
-        (version >= kUntriedTakeoversVersion || may_have_replica(context, *place.step)))
-      out.push_back(place.step);
+  // Two parts can each have a step with the same trigger.
+  [[nodiscard]] bool has(const CellRule& rule) const {
+    const auto may_be_hit = [&rule](const std::string& part) { return lists(rule.among, part); };
+    return rule.trigger == trigger_ && (version_ < kTakeoverPausesVersion || rule.among.empty() ||
+                                        std::ranges::any_of(step_.senders, may_be_hit));
   }
-  return out;
-}
+  [[nodiscard]] bool has_any(const CellRules& rules) const {
+    return std::ranges::any_of(rules, [this](const CellRule& rule) { return has(rule); });
+  }
+  [[nodiscard]] bool has(const Cell& cell) const {
+    if (cell.rules.size() != 1) return false;
+    const CellRule& rule = cell.rules.front();
+    const fault::FaultKind* kind = fault::find_fault(rule.kind);
+    return kind != nullptr && kind->effect == fault::FaultEffect::Pauses &&
+           rule.target.kind == TargetKind::Sender && has(rule);
+  }
+  // Null if there is none.
+  [[nodiscard]] const Cell* longest(const std::vector<Cell>& cells) const {
+    const Cell* out = nullptr;
+    for (const Cell& cell : cells) {
+      if (!has(cell)) continue;
+      if (out == nullptr || duration_ms(cell.rules.front()) > duration_ms(out->rules.front()))
+        out = &cell;
+    }
+    return out;
+  }
 
-bool is_pause_at(const Cell& cell, const CellTrigger& at) {
-  if (cell.rules.size() != 1) return false;
-  const CellRule& rule = cell.rules.front();
-  const fault::FaultKind* kind = fault::find_fault(rule.kind);
-  return kind != nullptr && kind->effect == fault::FaultEffect::Pauses &&
-         rule.target.kind == TargetKind::Sender && rule.trigger == at;
-}
+ private:
+  const Step& step_;
+  const CellTrigger trigger_ = trigger_of(step_);
+  const std::uint64_t version_;
+};
 
 }  // namespace
 
@@ -105,67 +69,58 @@ std::vector<const Cell*> RetryPauses::too_short(const PlanContext& context,
   std::vector<const Cell*> out;
   for (const Step* step : steps_before_retry(context, exploration.version)) {
     if (!may_have_replica(context, *step)) continue;
-    const CellTrigger at = trigger_of(*step);
-    const auto is_long_enough = [&](const Cell& cell) {
-      return is_pause_at(cell, at) && duration_ms(cell.rules.front()) >= least_ms(context.workload);
-    };
-    const auto tried = std::ranges::find_if(exploration.cells, [&at](const Cell& cell) {
-      return is_pause_at(cell, at) && (cell.result.status == record::CellStatus::Exercised ||
-                                       cell.result.status == record::CellStatus::Suspected);
+    const PausesAt pauses(*step, exploration.version);
+    const auto tried = std::ranges::find_if(exploration.cells, [&pauses](const Cell& cell) {
+      return pauses.has(cell) && (cell.result.status == record::CellStatus::Exercised ||
+                                  cell.result.status == record::CellStatus::Suspected);
     });
-    if (tried != exploration.cells.end() && std::ranges::count(all_.takeovers, at) == 0 &&
-        std::ranges::none_of(exploration.cells, is_long_enough))
+    if (tried == exploration.cells.end() || pauses.has_any(all_.takeovers)) continue;
+    if (duration_ms(pauses.longest(exploration.cells)->rules.front()) < least_ms(context.workload))
       out.push_back(&*tried);
   }
   return out;
 }
 
-bool RetryPauses::lacks_takeover(const Cell& pause) const {
-  const std::optional<CellTrigger>& at = pause.rules.front().trigger;
-  return std::ranges::count(all_.unanswered, at) > 0 &&
-         std::ranges::count(all_.answered, at) == 0 && std::ranges::count(all_.takeovers, at) == 0;
+std::vector<PauseWithoutTakeover> RetryPauses::without_takeover(
+    const PlanContext& context, const Exploration& exploration) const {
+  std::vector<PauseWithoutTakeover> out;
+  for (const auto& [step, least_ms] : takeover_steps(context, exploration.version)) {
+    const PausesAt pauses(*step, exploration.version);
+    if (!pauses.has_any(all_.unanswered) || pauses.has_any(all_.answered) ||
+        pauses.has_any(all_.takeovers))
+      continue;
+    if (const Cell* longest = pauses.longest(exploration.cells)) out.push_back({longest, least_ms});
+  }
+  return out;
 }
 
 std::vector<std::string> RetryPauses::untried_takeovers(const PlanContext& context,
                                                         const Exploration& exploration) const {
   std::set<std::string> out;
-  for (const RetryPause& pause : longest_retry_pauses(context, exploration)) {
-    if (lacks_takeover(*pause.cell)) out.insert(pause.cell->result.point);
-  }
+  for (const PauseWithoutTakeover& pause : without_takeover(context, exploration))
+    out.insert(pause.cell->result.point);
   return {out.begin(), out.end()};
 }
 
-bool has_retry_pauses(const PlanContext& context, std::uint64_t version) {
-  return !steps_before_retry(context, version).empty();
-}
-
-std::vector<RetryPause> longest_retry_pauses(const PlanContext& context,
-                                             const Exploration& exploration) {
-  std::vector<RetryPause> out;
-  for (const Step* step : steps_before_retry(context, exploration.version)) {
-    if (is_sent_by_only_endpoint(context, *step)) continue;
-    const CellTrigger at = trigger_of(*step);
-    const Cell* longest = nullptr;
-    for (const Cell& cell : exploration.cells) {
-      if (!is_pause_at(cell, at)) continue;
-      if (longest == nullptr ||
-          duration_ms(cell.rules.front()) > duration_ms(longest->rules.front()))
-        longest = &cell;
-    }
-    if (longest != nullptr && std::ranges::count(out, longest, &RetryPause::cell) == 0)
-      out.push_back({longest, may_have_standby(context, *step)});
-  }
-  return out;
-}
-
-std::uint32_t with_retries_ms(std::uint32_t wait_ms, const WorkloadCells& workload) {
-  return wait_ms + kRetriesInPause * workload.retry_timeout_ms + kRetryMarginMs;
+std::string RetryPauses::untried_takeovers_sentence(const PlanContext& context,
+                                                    const Exploration& exploration) const {
+  std::uint64_t shortest_ms = UINT64_MAX;
+  for (const PauseWithoutTakeover& pause : without_takeover(context, exploration))
+    shortest_ms = std::min(shortest_ms, duration_ms(pause.cell->rules.front()));
+  return "a takeover during a pause at " + first_points(untried_takeovers(context, exploration)) +
+         ": pauses of at least " + std::to_string(shortest_ms) +
+         " ms showed none. If a load balancer or a lock needs longer, set "
+         "`explore.takeover_pause_ms` above the failover time plus twice the request's "
+         "`timeout_ms` plus 1 s" +
+         (context.workload.quorum ? ". The file's `outage_ms` can limit that pause" : "");
 }
 
 Result<RetryPauses> read_retry_pauses(const PlanContext& context, const Exploration& exploration,
                                       const std::filesystem::path& folder) {
   RetryPauses out;
-  if (!has_retry_pauses(context, exploration.version)) return out;
+  if (steps_before_retry(context, exploration.version).empty() &&
+      takeover_steps(context, exploration.version).empty())
+    return out;
   for (const RunEntry& run : exploration.runs) {
     if (!has_binding_lessons(run)) continue;
     const Result<PauseLessons> lessons =
@@ -174,13 +129,6 @@ Result<RetryPauses> read_retry_pauses(const PlanContext& context, const Explorat
     out.add(*lessons);
   }
   return out;
-}
-
-std::string untried_takeovers_sentence(const std::vector<std::string>& points) {
-  return "a takeover during a pause at " + first_points(points) +
-         ": no retry got a result before the pause ended. If a load balancer or a lock needs "
-         "longer to give the work to another replica, set `explore.pause_ms` above that time "
-         "plus twice the request's `timeout_ms`";
 }
 
 std::vector<Cell> name_untried_takeovers(const experiment::Experiment& explored,
@@ -196,7 +144,7 @@ std::vector<Cell> name_untried_takeovers(const experiment::Experiment& explored,
   exploration.untried_takeovers = pauses->untried_takeovers(context, exploration);
   if (!exploration.untried_takeovers.empty())
     record::note_once(exploration.not_planned,
-                      untried_takeovers_sentence(exploration.untried_takeovers));
+                      pauses->untried_takeovers_sentence(context, exploration));
   return {};
 }
 

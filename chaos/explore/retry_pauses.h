@@ -1,6 +1,6 @@
 // Pauses that must outlast the client's retries. Until a request is accepted, only a retry can give
 // its work to another replica, so a shorter pause cannot show what an expired lock does. Nor can a
-// pause in which no retry got a result, so a pass names those.
+// pause that shows no takeover, so a pass names those.
 //
 // Invariant: the planner and `verify` read the same, so it is part of the format of explore.json.
 #pragma once
@@ -15,10 +15,12 @@
 
 namespace roulette::chaos::explore {
 
-// The longest pause at a step whose work only a retry can move to another part.
-struct RetryPause {
+// The longest pause at one of takeover_steps(), where none has shown a takeover.
+struct PauseWithoutTakeover {
   const Cell* cell = nullptr;
-  bool may_have_standby = false;  // another part can be the sender's replica
+  std::uint32_t least_ms = 0;  // see TakeoverStep
+
+  [[nodiscard]] bool is_too_short() const { return duration_ms(cell->rules.front()) < least_ms; }
 };
 
 // Of all runs with binding lessons.
@@ -30,29 +32,24 @@ class RetryPauses {
                                                    const Exploration& exploration) const;
   // Of such a longer one.
   [[nodiscard]] std::uint32_t least_ms(const WorkloadCells& workload) const;
-  // Whether a pause at its trigger left a request without a result, and none showed a takeover.
-  [[nodiscard]] bool lacks_takeover(const Cell& pause) const;
+  [[nodiscard]] std::vector<PauseWithoutTakeover> without_takeover(
+      const PlanContext& context, const Exploration& exploration) const;
   // Sorted, for Exploration::untried_takeovers: the points that lack a takeover.
   [[nodiscard]] std::vector<std::string> untried_takeovers(const PlanContext& context,
                                                            const Exploration& exploration) const;
+  // For "Not covered", if there are such points.
+  [[nodiscard]] std::string untried_takeovers_sentence(const PlanContext& context,
+                                                       const Exploration& exploration) const;
 
  private:
   PauseLessons all_;
 };
 
-// Whether any pause of this system can need a longer one.
-[[nodiscard]] bool has_retry_pauses(const PlanContext& context, std::uint64_t version);
-[[nodiscard]] std::vector<RetryPause> longest_retry_pauses(const PlanContext& context,
-                                                           const Exploration& exploration);
-// The length of a pause in which a retry is carried out after `wait_ms`.
-[[nodiscard]] std::uint32_t with_retries_ms(std::uint32_t wait_ms, const WorkloadCells& workload);
-// `folder` is the exploration's. Nothing is read unless has_retry_pauses().
+// `folder` is the exploration's. Nothing is read if no pause of this system can need a longer one.
 [[nodiscard]] Result<RetryPauses> read_retry_pauses(const PlanContext& context,
                                                     const Exploration& exploration,
                                                     const std::filesystem::path& folder);
 
-// For "Not covered", of Exploration::untried_takeovers that are not empty.
-[[nodiscard]] std::string untried_takeovers_sentence(const std::vector<std::string>& points);
 // For an exploration whose last run has just made it a pass. Returns a gap if it cannot read a run.
 [[nodiscard]] std::vector<Cell> name_untried_takeovers(const experiment::Experiment& explored,
                                                        const experiment::ExploreScope& scope,

@@ -39,12 +39,20 @@ Result<std::uint32_t> lease_of_run(const WorkloadCells& workload, const Explorat
   return read_lease_ms(run_dir, kills, *effects, exploration.observation);
 }
 
-std::vector<CellTrigger> triggers_of_senders(const CellRules& rules,
-                                             const std::set<std::size_t>& indexes) {
-  std::vector<CellTrigger> out;
+Result<StallingPauses> stalling_pauses_of_run(const WorkloadCells& workload,
+                                              const Exploration& exploration,
+                                              const std::string& run_dir) {
+  if (workload.quorum && exploration.version >= kTakeoverPausesVersion)
+    return read_outage_pauses(run_dir);
+  if (workload.retry_timeout_ms > 0 && exploration.version >= kUntriedTakeoversVersion)
+    return read_stalling_pauses(run_dir, exploration.observation);
+  return StallingPauses{};
+}
+
+CellRules rules_of_senders(const CellRules& rules, const std::set<std::size_t>& indexes) {
+  CellRules out;
   for (const std::size_t i : indexes) {
-    if (i >= rules.size() || rules[i].target.kind != TargetKind::Sender) continue;
-    if (const std::optional<CellTrigger>& at = rules[i].trigger) out.push_back(*at);
+    if (i < rules.size() && rules[i].target.kind == TargetKind::Sender) out.push_back(rules[i]);
   }
   return out;
 }
@@ -165,15 +173,12 @@ Result<PauseLessons> read_pause_lessons(const WorkloadCells& workload,
     if (one.rule >= rules.size() || ended_by == one.seen.texts.end() ||
         ended_by->second != fault::kEndedByTakeover)
       continue;
-    if (const std::optional<CellTrigger>& at = rules[one.rule].trigger)
-      out.takeovers.push_back(*at);
+    out.takeovers.push_back(rules[one.rule]);
   }
-  if (exploration.version >= kUntriedTakeoversVersion && workload.retry_timeout_ms > 0) {
-    const Result<StallingPauses> pauses = read_stalling_pauses(run_dir, exploration.observation);
-    if (!pauses) return pauses.error();
-    out.answered = triggers_of_senders(rules, pauses->answered);
-    out.unanswered = triggers_of_senders(rules, pauses->unanswered);
-  }
+  const Result<StallingPauses> pauses = stalling_pauses_of_run(workload, exploration, run_dir);
+  if (!pauses) return pauses.error();
+  out.answered = rules_of_senders(rules, pauses->answered);
+  out.unanswered = rules_of_senders(rules, pauses->unanswered);
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (kills.empty()) return out;
   const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);

@@ -17,9 +17,9 @@ namespace roulette::chaos::explore {
 
 // Only a run that passed has any.
 struct PauseLessons {
-  std::uint32_t lease_ms = 0;               // see stalls.h
-  std::vector<CellTrigger> takeovers = {};  // of the pauses that a takeover has ended
-  std::vector<CellTrigger> answered = {}, unanswered = {};  // of senders; see StallingPauses
+  std::uint32_t lease_ms = 0;                // see stalls.h
+  CellRules takeovers = {};                  // the pauses that a takeover has ended
+  CellRules answered = {}, unanswered = {};  // pauses of senders; see StallingPauses
 };
 
 struct RunLessons {

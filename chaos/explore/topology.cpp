@@ -63,7 +63,8 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
                          .is_container = part.target.is_container,
                          .signal_obstacle = part.target.signal_obstacle,
                          .has_disposable_data = part.data.disposable,
-                         .is_supervised = experiment::is_restarted_by_others(part)});
+                         .is_supervised = experiment::is_restarted_by_others(part),
+                         .is_replicated = part.target.replicated});
   }
   for (const experiment::TapPlan& tap : system.taps)
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen,

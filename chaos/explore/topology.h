@@ -23,6 +23,7 @@ struct ExploredPart {
   std::optional<experiment::SignalObstacle> signal_obstacle;  // then it can only be removed
   bool has_disposable_data = false;
   bool is_supervised = false;  // others restart it, so the run cannot keep it down
+  bool is_replicated = false;  // it may have several instances
 
   [[nodiscard]] bool takes_signals() const { return in_scope && !signal_obstacle; }
 };

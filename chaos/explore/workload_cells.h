@@ -74,6 +74,7 @@ struct WorkloadCells {
   // The client's timeout, if it repeats a request that may still be in progress. Otherwise 0.
   std::uint32_t retry_timeout_ms = 0;
   std::string part_of_all_requests;  // the client calls only this part; empty if that is not known
+  std::string older_part_of_all_requests;  // as version 12 of explore.json has it
   std::optional<Quorum> quorum;
   std::string effect_words = "complete an operation";  // after "no message was seen to"
   // Sentences: which of its own kinds are left out, and why. May be unset.

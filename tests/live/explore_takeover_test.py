@@ -1,9 +1,11 @@
-"""`roulette explore` on two replicas behind a sticky HAProxy, which fails over after 15 to 20 s.
+"""`roulette explore` on two replicas behind a sticky HAProxy, which fails over after 15 to 30 s.
 
-The service is the benchmark's design `replicas`. Only pauses are tried.
+The payout service is the benchmark's design `replicas`. The signer is its `sign-remote-validator`,
+with other sentries. Only pauses are tried.
 """
 import json
 import subprocess
+import sys
 import unittest
 
 from exploration_bundle_test import ExplorationForger, verified, write_forgers_key
@@ -16,9 +18,19 @@ SKIPPED = ["SIGKILL", "SIGTERM", "black-hole", "confirm", "connection-reset", "d
            "error-answer", "evict", "hold-blocks", "inbound-partition", "lag", "late-retry",
            "lose-answer", "lose-request", "overtake", "partition", "reject-broadcast", "reorganise",
            "rolling-restart"]
+SKIPPED_OF_SIGNER = ["SIGKILL", "SIGTERM", "connection-reset", "delay", "duplicate", "error-answer",
+                     "late-retry", "lose-answer", "lose-request", "overtake", "partition",
+                     "rolling-restart"]
 
 
-class StickyReplicas(unittest.TestCase):
+class BehindBalancer(unittest.TestCase):
+    def set_up(self, name):
+        self.folder = fresh_runs(name)
+        for linked in ("tests", "build"):
+            (self.folder / linked).symlink_to(ROOT / linked)
+        self.edited("haproxy.cfg", {"roundrobin\n  option": "source\n  option",
+                                    "inter 1s fastinter 300": "inter 5s fastinter 5s"})
+
     def edited(self, name, replacements):
         text = (DESIGN / name).read_text()
         for old, new in replacements.items():
@@ -28,37 +40,95 @@ class StickyReplicas(unittest.TestCase):
 
     def tool(self, *words):
         return subprocess.run([TOOL, *map(str, words)], cwd=self.folder, text=True,
-                              capture_output=True, timeout=500 * PATIENCE, stdin=subprocess.DEVNULL)
+                              capture_output=True, timeout=580 * PATIENCE, stdin=subprocess.DEVNULL)
 
-    def explore(self, flaw, exit_code, more_keys=""):
-        self.folder = fresh_runs("takeover-" + flaw)
-        for name in ("tests", "build"):
-            (self.folder / name).symlink_to(ROOT / name)
-        self.edited("haproxy.cfg", {"roundrobin\n  option": "source\n  option",
-                                    "inter 1s fastinter 300": "inter 5s fastinter 5s"})
-        self.edited("experiment.yaml", {
-            "tests/known_bugs/replicas/haproxy.cfg": "haproxy.cfg",
-            "{copy: [runs/replicas]}": json.dumps({"skip": SKIPPED}) + more_keys})
-        ports = [f"--var={name}={port}" for name, port in zip(PORTS, free_ports(len(PORTS)))]
-        done = self.tool("explore", "experiment.yaml", "--out", "out", f"--var=flaw={flaw}", *ports)
+    def explored(self, exit_code, *options):
+        done = self.tool("explore", "experiment.yaml", "--out", "out", *options)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         return json.loads((self.folder / "out/explore.json").read_text())
+
+    def bundle(self):
+        done = self.tool("bundle", "out", "--key", write_forgers_key(self.folder))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return self.folder / "out.tar"
+
+
+def faults_of(findings):
+    return {cell[cell.index("/SIG") + 1:] for finding in findings for cell in finding["cells"]}
+
+
+class StickySentries(BehindBalancer):
+    def explore(self, flaw, exit_code, **keys):
+        self.set_up("takeover-sentries-" + flaw)
+        signer, tap, first, second, front = free_ports(5)
+
+        def part(port, path, *command):
+            return {"command": list(map(str, command)),
+                    "ready": {"http": f"http://127.0.0.1:{port}/{path}"}}
+
+        def sentry(port):
+            return part(port, "health", sys.executable, "tests/live/leased_sentry.py", flaw, port,
+                        tap, "owner")
+
+        parts = {"signer": part(signer, "key", "node",
+                                "tests/known_bugs/sign-remote-validator/signer.mjs", "none", signer,
+                                "signer"),
+                 "sentry-1": sentry(first), "sentry-2": sentry(second),
+                 "haproxy": part(front, "health", "env", f"PORT={front}", f"FIRST_PORT={first}",
+                                 f"SECOND_PORT={second}", "build/haproxy/usr/sbin/haproxy", "-db",
+                                 "-f", "haproxy.cfg")}
+        signing = {"scheme": "ed25519", "protocol": "single", "refused": [409],
+                   "test_key": {"url": f"http://127.0.0.1:{signer}/key", "field": "/key"},
+                   "quorum": {"parts": ["signer"], "threshold": 1},
+                   "request": {"url": f"http://127.0.0.1:{front}/sign", "timeout_ms": 2000,
+                               "body": {"slot": "{slot|number}", "digest": "{digest_hex}"}},
+                   "objectives": {"outage_ms": 15000}}
+        taps = {"votes": {"listen": f"127.0.0.1:{tap}", "to": f"127.0.0.1:{signer}"}}
+        (self.folder / "experiment.yaml").write_text(json.dumps({
+            "title": "Two sentries behind a sticky load balancer", "description": "One is idle.",
+            "extensions": [{
+                "name": "quorum-roulette", "version": 1, "seed": 1,
+                "system": {"parts": parts, "taps": taps, "signing": signing},
+                "workload": {"rate_per_s": 2, "duration_s": 20, "undisturbed_s": 2},
+                "explore": {"parts": ["sentry-1", "sentry-2"], "skip": SKIPPED_OF_SIGNER,
+                            "pause_ms": 4000, **keys}}]}, indent=1))
+        return self.explored(exit_code)
+
+    def test_stale_write(self):
+        findings = self.explore("stale-write", 1, takeover_pause_ms=40000)["findings"]
+        self.assertEqual({finding["code"] for finding in findings}, {"signing-never-resumed"})
+        self.assertEqual(faults_of(findings), {"SIGSTOP/sender/40000ms"})
+
+    def test_correct(self):
+        stated = self.explore("none", 0)
+        self.assertEqual(stated["untried_takeovers"], [])
+        self.assertIn("votes.POST /sign.answer.before/SIGSTOP/sender/61000ms",
+                      [cell["id"] for cell in stated["cells"]])
+        done = self.tool("verify", self.bundle())
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+
+class StickyReplicas(BehindBalancer):
+    def explore(self, flaw, exit_code, **keys):
+        self.set_up("takeover-" + flaw)
+        stop = "\n    stop: [{metric: unsettled, above: 600, for_ms: 1000}]"
+        self.edited("experiment.yaml", {
+            "tests/known_bugs/replicas/haproxy.cfg": "haproxy.cfg",
+            "{copy: [runs/replicas]}": json.dumps({"skip": SKIPPED, **keys}) + stop})
+        ports = [f"--var={name}={port}" for name, port in zip(PORTS, free_ports(len(PORTS)))]
+        return self.explored(exit_code, f"--var=flaw={flaw}", *ports)
 
     def test_expired_lock(self):
         findings = self.explore("lock-expires", 1)["findings"]
         self.assertEqual({finding["code"] for finding in findings}, {"paid-twice"})
-        faults = {cell.split("/", 1)[1] for finding in findings for cell in finding["cells"]}
-        self.assertEqual(faults, {"SIGSTOP/sender/65000ms"})
+        self.assertEqual(faults_of(findings), {"SIGSTOP/sender/65000ms"})
 
     def test_named(self):
-        """With a stop rule no pause outlasts the failover, and a bundle cannot hide that."""
-        stop = "\n    stop: [{metric: unsettled, above: 600, for_ms: 1000}]"
-        stated = self.explore("none", 0, stop)
+        """No pause outlasts the failover, and a bundle cannot hide that."""
+        stated = self.explore("none", 0, takeover_pause_ms=4000)
         self.assertIn("node-rpc.signrawtransactionwithwallet.answer.before",
                       stated["untried_takeovers"])
-        done = self.tool("bundle", "out", "--key", write_forgers_key(self.folder))
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        bundle = self.folder / "out.tar"
+        bundle = self.bundle()
         done = self.tool("verify", bundle)
         words = f"a takeover at {len(stated['untried_takeovers'])} points not tested"
         for code, out in ((done.returncode, done.stdout), verified(bundle)):

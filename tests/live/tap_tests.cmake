@@ -13,6 +13,10 @@ tool_test(NAME "explore finds an expired lock behind a sticky load balancer" TIM
   SLOW COMMAND explore_takeover_test.py StickyReplicas.test_expired_lock)
 tool_test(NAME "a pass names the pauses that ended before a sticky load balancer failed over"
   TIMEOUT 600 SLOW COMMAND explore_takeover_test.py StickyReplicas.test_named)
+tool_test(NAME "explore finds the stale write of a signer's replica after a slow failover"
+  TIMEOUT 600 SLOW COMMAND explore_takeover_test.py StickySentries.test_stale_write)
+tool_test(NAME "explore passes a signer's replicas once a slow failover has happened in a pause"
+  TIMEOUT 600 SLOW COMMAND explore_takeover_test.py StickySentries.test_correct)
 tool_test(NAME "a Redis command is a point, and a point that never occurs lists those that did"
   TIMEOUT 200 SLOW COMMAND replicas_test.py Replicas.test_redis)
 tool_test(NAME "a tap on localhost serves IPv4 and IPv6" TIMEOUT 30

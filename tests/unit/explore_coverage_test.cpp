@@ -11,6 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/evidence/exploration/claims.h"
+#include "chaos/experiment/footprint.h"
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_drafts.h"
@@ -24,6 +25,7 @@
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/explore/search.h"
+#include "chaos/explore/takeover_steps.h"
 #include "chaos/explore/untapped.h"
 #include "chaos/explore/untried_calls.h"
 #include "common/base/strings.h"
@@ -2535,6 +2537,9 @@ struct RetriedPauses {
     planned.add(longer);
     run.emplace(planned, pauses_at(calls, for_s));
   }
+  RetriedPauses(Planned its_plan, const Sentences& ids) : planned(std::move(its_plan)) {
+    run.emplace(planned, ids);
+  }
   // 0 s stands for the planned length.
   static Sentences pauses_at(const Sentences& calls, int for_s) {
     Sentences out;
@@ -2583,6 +2588,23 @@ struct RetriedPauses {
   std::optional<FollowedRun> run;
   std::uint64_t op = 0;
 };
+
+template <class Edit>
+void edit_first_part(Service& service, const Edit& edit) {
+  const auto system = std::make_shared<chaos::experiment::SystemPlan>(*service.file.system);
+  edit(system->parts.front().target);
+  service.file.system = system;
+}
+
+std::string replaced(std::string text, const std::string& old, const std::string& by) {
+  return text.replace(text.find(old), old.size(), by);
+}
+
+Service slow_signers(const std::string& quorum, const std::string& called_port = "9") {
+  std::string text = replaced(kSigners, "[api, store, third], threshold: 2", quorum);
+  text = replaced(text, "outage_ms: 2000", "outage_ms: 19500");
+  return Service(replaced(text, "127.0.0.1:3/", "127.0.0.1:" + called_port + "/").c_str());
+}
 
 // It pays before it answers. `store` sends nothing and is not called, like a sticky standby.
 Service with_idle_standby() {
@@ -2640,22 +2662,163 @@ TEST_CASE("a pause in which no retry got a result is named, and repeated beyond 
         pauses.planned.state.not_planned.size() + (is_unanswered ? 1 : 0));
 }
 
-TEST_CASE("a pause without a result is only named if no longer one is possible or can help") {
-  const std::string why = GENERATE("approval", "database", "stop rule", "older");
+TEST_CASE("a pause without a result is only named if no longer one is due") {
+  const std::string why = GENERATE("database", "the file's length", "older");
   CAPTURE(why);
   Service service = with_idle_standby();
   if (why == "database") service.seen.steps.front().receivers = {"store"};
   RetriedPauses pauses(service, {"db.claim"});
   pauses.unanswered_pause(0);
-  if (why == "approval") {
-    pauses.planned.scope.most_pause_ms = 30'000;
-    CHECK(ids_in(pauses.run->follow_ups()) == RetriedPauses::pauses_at({"db.claim"}, 30));
-    pauses.planned.scope.most_pause_ms = 22'000;
-  }
-  if (why == "stop rule") pauses.planned.service.file.stop.emplace_back();
+  if (why == "the file's length") pauses.planned.scope.takeover_pause_ms = 22'000;
   if (why == "older") pauses.planned.state.version = kUnrelatedFilesVersion;
   CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
   CHECK(pauses.named().untried_takeovers.size() == (why == "older" ? 0 : 1));
+}
+
+TEST_CASE("the file, or else a replicated sender, calls for a pause beyond a failover") {
+  Service service = with_idle_standby();
+  service.seen.steps.front().receivers = {"store"};
+  service.file.stop.emplace_back();
+  const bool is_replicated = GENERATE(false, true);
+  edit_first_part(service, [&](auto& target) { target.replicated = is_replicated; });
+  RetriedPauses pauses(service, {"db.claim"});
+  pauses.unanswered_pause(0);
+  if (!is_replicated) pauses.planned.scope.takeover_pause_ms = 120'000;
+  CHECK(ids_in(pauses.run->follow_ups()) ==
+        RetriedPauses::pauses_at({"db.claim"}, is_replicated ? 81 : 120));
+}
+
+TEST_CASE("an approval that allows no pause beyond a failover prevents a pass") {
+  RetriedPauses pauses(with_idle_standby(), {"db.claim"});
+  pauses.unanswered_pause(0);
+  pauses.planned.scope.most_pause_ms = 30'000;
+  CHECK(ids_in(pauses.run->follow_ups()) == RetriedPauses::pauses_at({"db.claim"}, 30));
+  pauses.planned.scope.most_pause_ms = 22'000;
+  const CellPlan plan = pauses.run->follow_ups();
+  REQUIRE(plan.cells.size() == 1);
+  CHECK(prevents_a_pass(plan.cells.front()));
+  CHECK(plan.cells.front().result.reason.find("explore.takeover_pause_ms") != std::string::npos);
+}
+
+TEST_CASE("an approval covers the file's pause beyond a failover, and no other longer fault") {
+  const auto kinds_of = [](const std::string& more) {
+    const Service service((kPayouts + more).c_str());
+    return footprint_of(service.file, chaos::experiment::explore_scope(service.file).value())
+        .at("kinds");
+  };
+  json expected = kinds_of("");
+  REQUIRE(expected.at("SIGSTOP") < 60'000);
+  expected["SIGSTOP"] = 90'000;
+  CHECK(kinds_of("    explore: {takeover_pause_ms: 90000}\n") == expected);
+}
+
+TEST_CASE("a pause that stops all signing is repeated if another part may take over") {
+  const auto [quorum, called, for_s] = GENERATE(table<std::string, std::string, int>(
+      {{"[api, store, third], threshold: 2", "9", 20},  // the file's `outage_ms`
+       {"[api, store, third], threshold: 3", "9", 0},
+       {"[store], threshold: 1", "9", 61},
+       {"[store], threshold: 1", "5", 0},  // the client calls only the sender
+       {"[store, third], threshold: 1", "9", 0}}));
+  const auto [how, asked_s, signed_s] = GENERATE(table<std::string, int, int>(
+      {{"takeover", 120, 121}, {"earlier", 99, 121}, {"at once", 101, 102}, {"after", 121, 123}}));
+  CAPTURE(quorum, called, how);
+  RetriedPauses pauses(slow_signers(quorum, called), {"db.claim"}, 0);
+  pauses.pause(0);
+  pauses.request("a", "new", asked_s, signed_s, "accepted");
+  const bool is_due = for_s > 0 && how != "takeover";
+  CHECK(ids_in(pauses.run->follow_ups()) ==
+        (is_due ? RetriedPauses::pauses_at({"db.claim"}, for_s) : kNoSentences));
+  CHECK(pauses.named().untried_takeovers.size() == (is_due ? 1 : 0));
+  pauses.planned.state.version = kUntriedTakeoversVersion;
+  CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
+}
+
+TEST_CASE("a takeover from one part says nothing about another part's step with that trigger") {
+  Service service = slow_signers("[store], threshold: 1");
+  service.seen.steps.clear();
+  for (const auto& [sender, other] : {std::pair("api", "third"), std::pair("third", "api")}) {
+    service.add("db.claim");
+    for (Step& step : std::span(service.seen.steps).last(2)) {
+      step.senders = {sender};
+      step.other_senders = {other};
+    }
+  }
+  Planned planned{service};
+  Sentences ids;
+  for (const Cell& cell : planned.state.cells) {
+    if (cell.result.id.ends_with("/SIGSTOP/sender")) ids.push_back(cell.result.id);
+  }
+  REQUIRE(ids.size() == 2);
+  RetriedPauses pauses(std::move(planned), ids);
+  pauses.pause(0);
+  pauses.request("a", "new", 120, 121, "accepted");
+  pauses.unanswered_pause(1);
+  CHECK(ids_in(pauses.run->follow_ups()) == Sentences{ids.back() + "/61000ms"});
+}
+
+TEST_CASE("a signer's replicated part is paused beyond a failover, if its objective allows that") {
+  const std::string others = "[store, third], threshold: 1";
+  const auto [quorum, in_compose, stated_ms, for_ms] =
+      GENERATE_COPY(table<std::string, bool, std::uint32_t, std::uint32_t>(
+          {{"[api], threshold: 1", false, 0, 61'000},
+           {"[api], threshold: 1", false, 90'000, 90'000},
+           {others, true, 0, 20'000},
+           {others, true, 12'000, 12'000},
+           {others, false, 0, 14'625},
+           {others, false, 90'000, 14'625}}));
+  Service service = slow_signers(quorum);
+  edit_first_part(service, [is_container = in_compose](auto& target) {
+    target.replicated = true;
+    target.is_container = is_container;
+  });
+  RetriedPauses pauses(service, {"db.claim"}, 0);
+  pauses.planned.scope.takeover_pause_ms = stated_ms;
+  pauses.pause(0);
+  const CellPlan plan = pauses.run->follow_ups();
+  REQUIRE(plan.cells.size() == 1);
+  CHECK(duration_ms(plan.cells.front().rules.at(0)) == for_ms);
+}
+
+TEST_CASE("a spare member's pause at any time outlasts the outage that the file allows") {
+  const auto [more, for_ms] = GENERATE(table<std::string, std::uint32_t>(
+      {{"", 20'000}, {"    explore: {takeover_pause_ms: 15000}\n", 15'000}}));
+  const std::string id = GENERATE("(any time)/SIGSTOP/store", "(any time)/SIGSTOP/(leader)");
+  std::string text = replaced(kSigners + more, "outage_ms: 2000", "outage_ms: 19500");
+  text = replaced(text, "      taps:", "      leader: {command: [who]}\n      taps:");
+  Planned planned{Service(text.c_str())};
+  CellRule& pause = planned.state.cells.at(cells_named(planned.state, {id}).at(0)).rules.front();
+  CHECK(duration_ms(pause) == for_ms);
+  CHECK(lists(planned.state.not_planned, kShortenedPauses) == !more.empty());
+  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
+  auto claims = planned.claims(planned.state);
+  CHECK(claims.check_untested() == kNoSentences);
+  CHECK(lists(claims.caveats().not_covered, kShortenedPauses) == !more.empty());
+  CHECK(footprint_of(planned.service.file, planned.scope).at("kinds").at("SIGSTOP") >= for_ms);
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  pause = signal_rule(pause, chaos::targets::RecoverHow::Continue, planned.scope.pause_ms);
+  CHECK(planned.claims(planned.state).check_cells().size() == 1);
+  planned.state.version = kUntriedTakeoversVersion;
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+}
+
+TEST_CASE("the client calls a Compose service directly if it has one container") {
+  const auto [service, host, is_direct] =
+      GENERATE(table<std::string, std::string, bool>({{"api", "api", true},
+                                                      {"api", "proxy", false},
+                                                      {"{name: api, replicas: 2}", "api", false},
+                                                      {"{name: api, replica: 1}", "api", false}}));
+  CAPTURE(service, host);
+  std::string text = replaced(kPayouts, "command: [payout-api]", "service: " + service);
+  text = replaced(text, "      parts:", "      compose: {file: compose.yaml}\n      parts:");
+  Service stack = with_idle_standby();
+  stack.file = Service(replaced(text, "127.0.0.1:5/", host + ":5/").c_str()).file;
+  stack.workload = workload_cells(stack.file);
+  RetriedPauses pauses(stack, {"db.claim"});
+  pauses.unanswered_pause(0);
+  CHECK(pauses.run->follow_ups().cells.empty() == is_direct);
+  CHECK(pauses.named().untried_takeovers.empty() == is_direct);
+  pauses.planned.state.version = kUntriedTakeoversVersion;
+  CHECK(pauses.named().untried_takeovers.size() == 1);
 }
 
 TEST_CASE("a service that pays later gets a pause beyond a failover if a part may be a standby") {
@@ -2691,42 +2854,57 @@ TEST_CASE("the client calls a part directly if no other part is probed at the re
            {5, 3, R"(url: "http://127.0.0.1:4/")", "store"},  // through a tap
            {6, 3, R"(url: "http://127.0.0.1:5/")", ""},
            {5, 5, R"(url: "http://127.0.0.1:5/")", ""},
+           {5, 3, R"(url: "http://127.0.0.1:5/", unix_socket: /run/balancer)", ""},
            {5, 6, R"(urls: ["http://127.0.0.1:5/", "http://127.0.0.1:6/"])", ""}}));
-  std::string text = kPayouts;
-  const auto replace = [&text](const std::string& old, const std::string& by) {
-    text.replace(text.find(old), old.size(), by);
+  const auto probed = [](int port) {
+    return formatted(R"([m], ready: {tcp: "127.0.0.1:%d"})", port);
   };
-  replace("[payout-api]", formatted(R"([m], ready: {tcp: "127.0.0.1:%d"})", api_port));
-  replace("[payout-store]", formatted(R"([m], ready: {tcp: "127.0.0.1:%d"})", store_port));
-  replace(R"(url: "http://127.0.0.1:5/")", request);
+  std::string text = replaced(kPayouts, "[payout-api]", probed(api_port));
+  text = replaced(text, "[payout-store]", probed(store_port));
+  text = replaced(text, R"(url: "http://127.0.0.1:5/")", request);
   CHECK(Service(text.c_str()).workload.part_of_all_requests == part);
   CHECK(Service(on_host(text, true).c_str()).workload.part_of_all_requests.empty());
 }
 
-TEST_CASE("pauses beyond a failover go on only while retries get a result in them") {
-  RetriedPauses pauses(with_idle_standby(), {"db.insert", "db.claim", "node.pay"});
+TEST_CASE("each point without a takeover gets one pause beyond a failover") {
+  const Sentences calls{"db.insert", "db.claim", "node.pay"};
+  RetriedPauses pauses(with_idle_standby(), calls);
   for (const std::int64_t rule : {0, 1, 2}) pauses.unanswered_pause(rule);
   const CellPlan first = pauses.run->follow_ups();
-  REQUIRE(ids_in(first) == RetriedPauses::pauses_at({"db.claim", "db.insert"}, 81));
+  REQUIRE(ids_in(first) == RetriedPauses::pauses_at(calls, 81));
   Search(pauses.planned.state, pauses.planned.service.workload).add(first);
   CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
   pauses.planned.add({});
-  pauses.unanswered_pause(3);
-  const std::string second = GENERATE("failover", "unanswered", "met no request", "unproven");
-  CAPTURE(second);
-  pauses.pause(4);
-  if (second != "met no request") {
-    pauses.request("a", "new", 499, 509, "");
-    pauses.request("a", "retry", 509, second == "unanswered" ? 523 : 510, "accepted");
-  }
-  if (second == "unproven") {
-    pauses.planned.state.cells.back().result.status = chaos::record::CellStatus::Unproven;
-    pauses.planned.state.cells.back().attempts = kMostAttempts;
-  }
-  CHECK(ids_in(pauses.run->follow_ups()) ==
-        (second == "failover" ? RetriedPauses::pauses_at({"node.pay"}, 81) : kNoSentences));
-  if (second != "unproven")
-    CHECK(pauses.named().untried_takeovers.size() == (second == "failover" ? 2 : 3));
+  for (const std::int64_t rule : {3, 4}) pauses.unanswered_pause(rule);
+  pauses.pause(5);
+  pauses.request("a", "new", 599, 609, "");
+  pauses.request("a", "retry", 609, 610, "accepted");
+  CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
+  CHECK(pauses.named().untried_takeovers ==
+        Sentences{"db.claim.answer.before", "db.insert.answer.before"});
+}
+
+TEST_CASE("verify refuses a pass without the pauses that outlast a failover") {
+  const bool signs = GENERATE(false, true);
+  RetriedPauses pauses(signs ? slow_signers("[store], threshold: 1") : with_idle_standby(),
+                       {"db.claim"}, signs ? 0 : 22);
+  pauses.unanswered_pause(0);
+  const std::string how = GENERATE("missing", "shorter", "older", "planned");
+  CAPTURE(how);
+  const RunEntry followed = pauses.planned.state.runs.back();
+  if (how == "shorter") pauses.planned.scope.most_pause_ms = 60'000;
+  if (how == "planned" || how == "shorter") pauses.planned.add(pauses.run->follow_ups());
+  if (how == "older") pauses.planned.state.version = kUntriedTakeoversVersion;
+  Exploration state = pauses.named();
+  state.untested =
+      first_untested(pauses.planned.service.workload, pauses.planned.scope, kSurveyVersion);
+  std::swap(state.runs.back(), state.runs.at(state.runs.size() - 2));  // the closing run is last
+  REQUIRE(verdict_of(state) == chaos::judge::VerdictKind::Pass);
+  auto claims = pauses.planned.claims(state);
+  REQUIRE(claims.check_lessons(followed, pauses.run->folder / "runs/2") == kNoSentences);
+  const Sentences lacking{
+      "it passes without a pause that outlasts a failover at db.claim.answer.before"};
+  CHECK(claims.check_untested() == (how == "missing" || how == "shorter" ? lacking : kNoSentences));
 }
 
 TEST_CASE("verify refuses a pass that names other points than those without a takeover") {
@@ -2742,8 +2920,8 @@ TEST_CASE("verify refuses a pass that names other points than those without a ta
   REQUIRE(claims.check_lessons(followed, pauses.run->folder / "runs/2") == kNoSentences);
   CHECK(lists(claims.check_untested(), "`untried_takeovers` is not what its runs leave out") ==
         (points != 1));
-  CHECK(
-      lists(claims.caveats().not_covered, untried_takeovers_sentence({"db.claim.answer.before"})));
+  CHECK(lists(claims.caveats().not_covered, state.not_planned.back()));
+  CHECK(state.not_planned.back().find("at least 22000 ms") != std::string::npos);
 }
 
 TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but not in version 2") {

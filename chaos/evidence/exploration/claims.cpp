@@ -15,6 +15,7 @@
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
+#include "chaos/explore/takeover_steps.h"
 #include "chaos/explore/untapped.h"
 #include "chaos/record/exploration_tags.h"
 #include "chaos/record/interruption.h"
@@ -264,6 +265,28 @@ Sentences Claims::check_recoveries() {
   return out;
 }
 
+void Claims::check_pauses(Sentences& out) {
+  const explore::Topology topology = explore::topology_of(explored_, scope_, workload_);
+  const explore::PlanContext context{scope_, workload_, topology, exploration_.observation};
+  const Sentences takeovers = retry_pauses_.untried_takeovers(context, exploration_);
+  if (exploration_.untried_takeovers != takeovers)
+    out.emplace_back("`untried_takeovers` is not what its runs leave out");
+  if (!takeovers.empty())
+    record::note_once(caveats_.not_covered,
+                      retry_pauses_.untried_takeovers_sentence(context, exploration_));
+  for (const Cell* pause : retry_pauses_.too_short(context, exploration_))
+    out.push_back("it passes without a pause that outlasts the client's retries at " +
+                  pause->result.point);
+  if (exploration_.version < explore::kTakeoverPausesVersion) return;
+  if (explore::shortens_pauses_of_members(context))
+    record::note_once(caveats_.not_covered, explore::kShortenedPauses);
+  for (const auto& pause : retry_pauses_.without_takeover(context, exploration_)) {
+    if (pause.is_too_short())
+      record::note_once(
+          out, "it passes without a pause that outlasts a failover at " + pause.cell->result.point);
+  }
+}
+
 // Only of a pass: in any other exploration, a cell that once held may have failed since.
 Sentences Claims::check_untested() {
   if (exploration_.version < explore::kSkippedKindsVersion ||
@@ -277,16 +300,7 @@ Sentences Claims::check_untested() {
     out.emplace_back("`untried_recoveries` is not what its runs leave out");
   for (const explore::Cell& gap : untried_calls_.gaps(exploration_.version))
     out.push_back("it passes without " + gap.result.fault);
-  const explore::Topology topology = explore::topology_of(explored_, scope_, workload_);
-  const explore::PlanContext context{scope_, workload_, topology, exploration_.observation};
-  const Sentences takeovers = retry_pauses_.untried_takeovers(context, exploration_);
-  if (exploration_.untried_takeovers != takeovers)
-    out.emplace_back("`untried_takeovers` is not what its runs leave out");
-  if (!takeovers.empty())
-    record::note_once(caveats_.not_covered, explore::untried_takeovers_sentence(takeovers));
-  for (const Cell* pause : retry_pauses_.too_short(context, exploration_))
-    out.push_back("it passes without a pause that outlasts the client's retries at " +
-                  pause->result.point);
+  check_pauses(out);
   for (const std::string& what : untried_calls_.sentences())
     record::note_once(caveats_.not_covered, what);
   Sentences waivers = waivers_;

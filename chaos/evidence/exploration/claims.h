@@ -67,6 +67,7 @@ class Claims {
 
  private:
   void take_lacking(const std::vector<std::string>& lacking, std::vector<std::string>& out);
+  void check_pauses(std::vector<std::string>& out);
   void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
                   const Verification& run, const std::filesystem::path& records,
                   std::vector<std::string>& out);

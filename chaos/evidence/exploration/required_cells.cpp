@@ -229,10 +229,14 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
       continue;
     if (kind == kPowerLoss && explore::lists(observation_.not_intercepted, site.victim.name))
       continue;
-    out.push_back({kind, site.victim, required_steps(site),
-                   cell.length == CellLength::Down
-                       ? least_down_ms(site.victim, site.steps.back())
-                       : least_length_ms(cell.length, scope_.pause_ms, workload_, version_)});
+    std::uint32_t least_ms =
+        cell.length == CellLength::Down
+            ? least_down_ms(site.victim, site.steps.back())
+            : least_length_ms(cell.length, scope_.pause_ms, workload_, version_);
+    if (kind == "SIGSTOP" && site.site != Site::Wait && version_ >= explore::kTakeoverPausesVersion)
+      least_ms =
+          std::max(least_ms, scope_.takeover_pause_within(least_down_ms(site.victim, nullptr)));
+    out.push_back({kind, site.victim, required_steps(site), least_ms});
   }
 }
 

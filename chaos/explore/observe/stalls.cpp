@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/stalls.h"
 
 #include <algorithm>
+#include <numeric>
 #include <vector>
 
 #include "chaos/explore/observe/passes.h"
@@ -119,6 +120,12 @@ bool any_outlast(const std::map<std::string, Attempts>& all, std::int64_t from_u
                              [&](const auto& one) { return one.second.outlast(from_us, to_us); });
 }
 
+Result<std::vector<record::FaultLine>> read_pauses(const std::string& run_dir) {
+  Result<std::vector<record::FaultLine>> out = read_injected_faults(run_dir);
+  if (out) std::erase_if(*out, [](const record::FaultLine& fault) { return !fault.stopped; });
+  return out;
+}
+
 std::uint32_t whole_ms(std::int64_t us) {
   return static_cast<std::uint32_t>(std::min<std::int64_t>(us / 1000, INT32_MAX));
 }
@@ -176,9 +183,8 @@ Result<std::uint32_t> read_outage_ms(const std::string& run_dir, const std::set<
 
 Result<StallingPauses> read_stalling_pauses(const std::string& run_dir,
                                             const Observation& observation) {
-  Result<std::vector<record::FaultLine>> pauses = read_injected_faults(run_dir);
+  const Result<std::vector<record::FaultLine>> pauses = read_pauses(run_dir);
   if (!pauses) return pauses.error();
-  std::erase_if(*pauses, [](const record::FaultLine& fault) { return !fault.stopped; });
   StallingPauses out;
   if (pauses->empty()) return out;
   const Result<AllAttempts> attempts = attempts_of(run_dir);
@@ -191,6 +197,25 @@ Result<StallingPauses> read_stalling_pauses(const std::string& run_dir,
       out.answered.insert(pause.rule);
     else if (is_outlasted || any_outlast(attempts->duplicates, from_us, to_us))
       out.unanswered.insert(pause.rule);
+  }
+  return out;
+}
+
+// A remote victim can still answer for a moment after the pause was sent.
+Result<StallingPauses> read_outage_pauses(const std::string& run_dir) {
+  const Result<std::vector<record::FaultLine>> pauses = read_pauses(run_dir);
+  if (!pauses) return pauses.error();
+  StallingPauses out;
+  if (pauses->empty()) return out;
+  const Result<std::vector<TimedOperation>> accepted = accepted_requests(run_dir);
+  if (!accepted) return accepted.error();
+  for (const record::FaultLine& pause : *pauses) {
+    const std::int64_t from_us = pause.sent_us, to_us = pause.restarted_us.value_or(from_us);
+    const bool is_answered = std::ranges::any_of(*accepted, [&](const TimedOperation& one) {
+      return one.requested_us > from_us && one.effect_us > std::midpoint(from_us, to_us) &&
+             one.effect_us < to_us;
+    });
+    (is_answered ? out.answered : out.unanswered).insert(pause.rule);
   }
   return out;
 }

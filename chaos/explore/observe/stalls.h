@@ -44,5 +44,8 @@ struct StallingPauses {
 };
 [[nodiscard]] Result<StallingPauses> read_stalling_pauses(const std::string& run_dir,
                                                           const Observation& observation);
+// For operations that take effect with their response, where any new one shows a takeover. A pause
+// is `answered` if one that began during it was accepted in its second half.
+[[nodiscard]] Result<StallingPauses> read_outage_pauses(const std::string& run_dir);
 
 }  // namespace roulette::chaos::explore

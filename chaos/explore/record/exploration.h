@@ -21,7 +21,7 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 12;     // 1 had no network faults
+inline constexpr std::uint64_t kExplorationVersion = 13;     // 1 had no network faults
 inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
 inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
 // The first with a closing run, measured times, and findings that are grouped and have a rate.
@@ -31,7 +31,9 @@ inline constexpr std::uint64_t kSurveyVersion = 4;
 // The first whose result counts every repetition, and names all that was left out.
 inline constexpr std::uint64_t kFullResultVersion = 5;
 inline constexpr std::uint64_t kUntriedTakeoversVersion = 12;  // the first with that key
-inline constexpr std::uint32_t kRepetitions = 3;               // of a finding's cells, for its rate
+// The first in which a pause without a takeover must outlast a failover, for a signer too.
+inline constexpr std::uint64_t kTakeoverPausesVersion = 13;
+inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;

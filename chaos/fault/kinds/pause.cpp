@@ -166,8 +166,11 @@ std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context
   if (at.site == explore::Site::AnyTime)
     danger = context.workload.quorum ? explore::kOnceEach : explore::kUnlikely;
   if (at.site == explore::Site::Role) danger = explore::kOnceEach;
-  explore::CellRule pause =
-      explore::signal_rule(at.aim, targets::RecoverHow::Continue, context.scope.pause_ms);
+  // A spare member may send nothing, and then only this pause can outlast a slow failover.
+  const std::uint32_t least_ms =
+      at.site == explore::Site::Wait ? 0 : context.scope.takeover_pause_within(at.length_ms);
+  explore::CellRule pause = explore::signal_rule(at.aim, targets::RecoverHow::Continue,
+                                                 std::max(context.scope.pause_ms, least_ms));
   if (const auto ms = takeover_after_ms(context, at.place))
     pause.parameters[kTakeoverAfterMs] = *ms;
   return explore::CellDraft{{pause}, danger};

@@ -36,6 +36,7 @@ experiment::PartTarget read_service_part(const json& part, const experiment::Pla
   out.own = service;
   out.remote = out.own_network = out.is_container = out.pausable = out.replaces_images = true;
   out.replicated = service.replicas > 1;
+  if (!out.replicated && !service.replica) out.service_name = service.name;
   const auto* stack = experiment::place_plan<ComposePlan>(places);
   out.location = (service.replica ? "replica " + std::to_string(*service.replica) + " of " : "") +
                  "service " + service.name + (stack == nullptr ? "" : " of " + stack->text());

@@ -458,7 +458,8 @@ class PodControl final : public PartControl,
       deaths_.push_back({pod, id,
                          what + (once_paused_.contains(id)
                                      ? " during or after a pause: if its liveness probe did that, "
-                                       "shorten the pause or relax the probe"
+                                       "relax the probe or shorten the pause (in an exploration, "
+                                       "with `explore.pause_ms` and `explore.takeover_pause_ms`)"
                                      : " although no fault hit it")});
     };
     for (const auto& [id, node] : watch_->evicted()) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "chaos/base/text/words.h"
+#include "chaos/explore/called_parts.h"
 #include "chaos/record/system_files.h"
 #include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/customers/customer_plan.h"
@@ -130,34 +131,9 @@ Result<explore::EffectTimes> payment_times(const std::string& run_dir) {
   return out;
 }
 
-// Whether the URL leads to the part's `ready` address, directly or through taps.
-bool leads_to(const experiment::SystemPlan& system, const std::string& url,
-              const experiment::PartPlan& part) {
-  std::string address = experiment::address_of_url(url);
-  for (const experiment::TapPlan& tap : system.taps) {
-    if (experiment::same_address(tap.listen, address)) address = tap.to;
-  }
-  return !part.ready.empty() && experiment::same_address(part.ready, address);
-}
-
 bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
   return ("/" + part.target.program).ends_with("/bitcoind") ||
-         leads_to(system, payout_plan(system).chain.rpc, part);
-}
-
-// Replicas may all be probed through their load balancer, so the address must have only one part.
-// That of a part on another host or in pods may lead elsewhere from here, or to several pods.
-std::string part_of_all_requests(const experiment::SystemPlan& system) {
-  const experiment::ClientPlan& client = payout_plan(system).payment;
-  if (client.driver) return "";
-  std::vector<std::string> urls, parts;
-  for (std::size_t i = 0; i < client.steps(); ++i)
-    urls.insert(urls.end(), client.step(i).urls.begin(), client.step(i).urls.end());
-  for (const experiment::PartPlan& part : system.parts) {
-    if (std::ranges::all_of(urls, [&](const auto& url) { return leads_to(system, url, part); }))
-      parts.push_back(part.is_remote() ? "" : part.name);
-  }
-  return parts.size() == 1 ? parts.front() : "";
+         explore::leads_to(system, payout_plan(system).chain.rpc, part);
 }
 
 // The tool mines and reads blocks through a tap if `chain.rpc` names one.
@@ -202,7 +178,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   }
   out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
   out.retry_timeout_ms = retry_timeout_ms(payout_plan(*system).payment);
-  out.part_of_all_requests = part_of_all_requests(*system);
+  explore::note_called_part(*system, payout_plan(*system).payment, out);
   out.effect_words = "broadcast a payment or to make a signature";
   out.untested = unchecked_words(payout_plan(*system));
   out.untested_without["orphan"] = "lost blocks not tested";

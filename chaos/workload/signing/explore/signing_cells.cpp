@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/called_parts.h"
 #include "chaos/explore/cell_drafts.h"
 #include "chaos/workload/signing/judge/signing_records.h"
 #include "chaos/workload/signing/probes.h"
@@ -157,6 +158,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   out.recognises_repeats = true;
   out.points_to_wrong_answers = true;
   out.watch_s = kUsualWatchS;
+  explore::note_called_part(*explored.system, plan.client, out);
   out.quorum = quorum_of(*explored.system);
   out.effect_words = "broadcast a payment or to make a signature";
   out.not_planned = [quorum = plan.quorum](const PlanContext& context) {
