@@ -147,8 +147,13 @@ std::vector<TakeoverStep> takeover_steps(const PlanContext& context, std::uint64
 bool shortens_pauses_of_members(const PlanContext& context) {
   const std::optional<Quorum>& quorum = context.workload.quorum;
   const experiment::ExploreScope& scope = context.scope;
-  return quorum && quorum->has_spare && scope.takeover_pause_ms > 0 &&
-         std::max(scope.pause_ms, scope.takeover_pause_ms) < quorum->away_ms();
+  if (!quorum || !quorum->has_spare || !scope.allows("SIGSTOP")) return false;
+  const auto can_be_hit = [&context](const std::string& member) {
+    return context.topology.takes_signals(member);
+  };
+  const std::uint32_t due_ms = quorum->away_ms();
+  return std::ranges::any_of(quorum->members, can_be_hit) &&
+         std::max(scope.pause_ms, scope.takeover_pause_within(due_ms)) < due_ms;
 }
 
 }  // namespace roulette::chaos::explore

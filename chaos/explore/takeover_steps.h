@@ -30,8 +30,8 @@ struct TakeoverStep {
 
 // For "Not covered". The member may have no step, and then no point names that.
 inline constexpr char kShortenedPauses[] =
-    "pauses of a spare member for longer than `outage_ms`: `explore.takeover_pause_ms` shortens "
-    "them";
+    "pauses of a spare member for longer than `outage_ms`: `explore.takeover_pause_ms`, or the "
+    "limit of 10 minutes, shortens them";
 [[nodiscard]] bool shortens_pauses_of_members(const PlanContext& context);
 
 }  // namespace roulette::chaos::explore

@@ -1,7 +1,8 @@
 """`roulette explore` on two replicas behind a sticky HAProxy, which fails over after 15 to 30 s.
 
 The payout service is the benchmark's design `replicas`. The signer is its `sign-remote-validator`,
-with other sentries. Only pauses are tried.
+with other sentries. Only pauses are tried. The signer's retries use up HAProxy's `maxconn`, so its
+failover also waits for `timeout server`.
 """
 import json
 import subprocess

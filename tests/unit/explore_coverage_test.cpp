@@ -2801,6 +2801,15 @@ TEST_CASE("a spare member's pause at any time outlasts the outage that the file 
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
 }
 
+TEST_CASE("a spare member's pause counts as shortened only if one is due and cannot be as long") {
+  const auto [more, is_shortened] = GENERATE(table<std::string, bool>(
+      {{"{}", true}, {"{skip: [SIGSTOP]}", false}, {"{parts: [third]}", false}}));
+  std::string text = replaced(kSigners, "outage_ms: 2000", "outage_ms: 900000");
+  text = replaced(text, "[api, store, third], threshold: 2", "[api, store], threshold: 1");
+  const Service service((text + "    explore: " + more + "\n").c_str());
+  CHECK(lists(service.plan().not_planned, kShortenedPauses) == is_shortened);
+}
+
 TEST_CASE("the client calls a Compose service directly if it has one container") {
   const auto [service, host, is_direct] =
       GENERATE(table<std::string, std::string, bool>({{"api", "api", true},
