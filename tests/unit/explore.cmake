@@ -2,6 +2,6 @@
 roulette_test(NAME test_explore TIER unit
   SOURCES observe_test.cpp explore_record_test.cpp explore_coverage_test.cpp explore_search_test.cpp
     explore_logged_runs_test.cpp explore_outcome_test.cpp explore_programs_test.cpp
-    explore_copies_test.cpp explore_folder_test.cpp page_test.cpp strategy_test.cpp
-    verdict_text_test.cpp
+    explore_copies_test.cpp explore_folder_test.cpp explore_pauses_test.cpp page_test.cpp
+    strategy_test.cpp verdict_text_test.cpp
   LINK roulette_chaos)
