@@ -9211,7 +9211,7 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 13
+FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 14
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
@@ -9363,7 +9363,7 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 13")
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 14")
         if stated["version"] > NEWEST_EXPLORATION_VERSION:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()

@@ -35,6 +35,12 @@ Cell failover_gap(const PauseWithoutTakeover& pause, std::uint32_t most_ms) {
                 pause.cell->result.point.c_str(), pause.least_ms, most_ms));
 }
 
+Cell unplanned_pause_gap(const Cell& shorter, std::uint32_t pause_ms) {
+  return gap_cell(formatted("pauses of %u ms that outlast a failover", pause_ms),
+                  "no other replica took over during the pause at " + shorter.result.point +
+                      ", and the plan has no longer pause there. Begin again with `--fresh`");
+}
+
 }  // namespace
 
 std::vector<Cell> LongerPauses::beyond_lease(std::uint32_t lease_ms,
@@ -99,7 +105,9 @@ std::vector<Cell> LongerPauses::beyond_failover(const RetryPauses& pauses,
       out.push_back(failover_gap(pause, most_ms));
   }
   for (const auto& [pause_ms, cells] : shorter) {
-    for (Cell& cell : checked(draft_at(cells, pause_ms))) {
+    std::vector<Cell> longer = draft_at(cells, pause_ms);
+    if (longer.empty()) out.push_back(unplanned_pause_gap(*cells.front(), pause_ms));
+    for (Cell& cell : checked(std::move(longer))) {
       cell.sentence += ". A shorter pause showed no takeover; see `explore.takeover_pause_ms`";
       out.push_back(std::move(cell));
     }

@@ -17,6 +17,11 @@ namespace roulette::chaos::explore {
 [[nodiscard]] std::vector<const FaultPlace*> first_and_last_effect(
     const std::vector<FaultPlace>& places);
 
+// Whether the sender gets a pause there.
+[[nodiscard]] inline bool is_paused_at(const FaultPlace& place) {
+  return is_wait(*place.step) && !place.background && !place.step->spared.pause;
+}
+
 // Its rules hit `target` at this place. A named part may be another instance than the step's.
 [[nodiscard]] Situation situation_at(const FaultPlace& place, const CellTarget& target);
 

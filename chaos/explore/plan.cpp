@@ -43,10 +43,6 @@ std::optional<std::string> row_of_effect(const WorkloadCells& workload,
   return std::nullopt;
 }
 
-bool is_paused_at(const FaultPlace& place) {
-  return is_wait(*place.step) && !place.background && !place.step->spared.pause;
-}
-
 // Another replica may be the sender or the leader next time, and then this part would not recover.
 void aim_restarts_at(const std::string& part, Cell& cell) {
   for (CellRule& rule : cell.rules) {
@@ -369,7 +365,8 @@ class Planner {
     }
     offer(Site::Workload, {});
     if (workload_.not_planned) out_.not_planned = workload_.not_planned(context_);
-    if (shortens_pauses_of_members(context_)) out_.not_planned.emplace_back(kShortenedPauses);
+    for (const std::string& pauses : untried_pauses_of_spares(context_))
+      out_.not_planned.push_back(pauses);
     if (workload_.recognises_repeats)
       offer(Site::Client, situation_at({}, {TargetKind::Workload, kClientTarget}));
     else

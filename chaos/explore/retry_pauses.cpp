@@ -6,6 +6,7 @@
 #include <set>
 
 #include "chaos/explore/plan.h"
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/takeover_steps.h"
 #include "chaos/explore/topology.h"
 #include "chaos/fault/fault_kind.h"
@@ -99,15 +100,21 @@ std::vector<std::string> RetryPauses::untried_takeovers(const PlanContext& conte
   std::set<std::string> out;
   for (const PauseWithoutTakeover& pause : without_takeover(context, exploration))
     out.insert(pause.cell->result.point);
+  if (exploration.version >= kSpareInstancesVersion && !untried_pauses_of_spares(context).empty())
+    out.insert(kAnyTimeRow);
   return {out.begin(), out.end()};
 }
 
-std::string RetryPauses::untried_takeovers_sentence(const PlanContext& context,
-                                                    const Exploration& exploration) const {
+std::optional<std::string> RetryPauses::untried_takeovers_sentence(
+    const PlanContext& context, const Exploration& exploration) const {
   std::uint64_t shortest_ms = UINT64_MAX;
-  for (const PauseWithoutTakeover& pause : without_takeover(context, exploration))
+  std::set<std::string> points;
+  for (const PauseWithoutTakeover& pause : without_takeover(context, exploration)) {
     shortest_ms = std::min(shortest_ms, duration_ms(pause.cell->rules.front()));
-  return "a takeover during a pause at " + first_points(untried_takeovers(context, exploration)) +
+    points.insert(pause.cell->result.point);
+  }
+  if (points.empty()) return std::nullopt;
+  return "a takeover during a pause at " + first_points({points.begin(), points.end()}) +
          ": pauses of at least " + std::to_string(shortest_ms) +
          " ms showed none. If a load balancer or a lock needs longer, set "
          "`explore.takeover_pause_ms` above the failover time plus twice the request's "
@@ -142,9 +149,8 @@ std::vector<Cell> name_untried_takeovers(const experiment::Experiment& explored,
   const Result<RetryPauses> pauses = read_retry_pauses(context, exploration, folder);
   if (!pauses) return {gap_cell("the records of earlier runs", pauses.error().message)};
   exploration.untried_takeovers = pauses->untried_takeovers(context, exploration);
-  if (!exploration.untried_takeovers.empty())
-    record::note_once(exploration.not_planned,
-                      pauses->untried_takeovers_sentence(context, exploration));
+  if (const auto sentence = pauses->untried_takeovers_sentence(context, exploration))
+    record::note_once(exploration.not_planned, *sentence);
   return {};
 }
 

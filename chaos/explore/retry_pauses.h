@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,12 +35,13 @@ class RetryPauses {
   [[nodiscard]] std::uint32_t least_ms(const WorkloadCells& workload) const;
   [[nodiscard]] std::vector<PauseWithoutTakeover> without_takeover(
       const PlanContext& context, const Exploration& exploration) const;
-  // Sorted, for Exploration::untried_takeovers: the points that lack a takeover.
+  // Sorted, for Exploration::untried_takeovers: the points that lack a takeover. From
+  // kSpareInstancesVersion on, "(any time)" stands for untried_pauses_of_spares().
   [[nodiscard]] std::vector<std::string> untried_takeovers(const PlanContext& context,
                                                            const Exploration& exploration) const;
-  // For "Not covered", if there are such points.
-  [[nodiscard]] std::string untried_takeovers_sentence(const PlanContext& context,
-                                                       const Exploration& exploration) const;
+  // For "Not covered". Nothing if without_takeover() is empty.
+  [[nodiscard]] std::optional<std::string> untried_takeovers_sentence(
+      const PlanContext& context, const Exploration& exploration) const;
 
  private:
   PauseLessons all_;

@@ -7,6 +7,7 @@
 
 #include "chaos/explore/places.h"
 #include "chaos/explore/workload_cells.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -66,23 +67,47 @@ std::uint32_t failover_pause_ms(const PlanContext& context) {
   return stated_ms > 0 ? stated_ms : with_retries_ms(kFailoverMs, context.workload);
 }
 
-// The file's limit on an outage holds without a spare member, and without one instance of a
-// replicated part that is not a member. Only of a Compose service does the file say that it has a
-// second instance, so the pause of any other must not use up that limit.
+// Whether signing has to go on while it is paused, or one of its instances if it is not a member.
+// Before kSpareInstancesVersion, only a Compose service was known to have a second instance.
+bool is_spare(const PlanContext& context, const ExploredPart& part) {
+  if (is_member(context, part.name)) return context.workload.quorum->has_spare;
+  return lists(context.observation.with_spare_instance, part.name) ||
+         (part.is_replicated && part.is_container);
+}
+
+// 0 if no part can take over from the step's sender.
 std::uint32_t takeover_in_quorum_ms(const PlanContext& context, const Quorum& quorum,
                                     const Step& step) {
-  bool is_limited = false, has_standby = false;
+  bool has_spare = false, has_standby = false;
   for (const ExploredPart& part : context.topology.parts) {
     if (!lists(step.senders, part.name) || !part.takes_signals()) continue;
     const bool is_in_quorum = is_member(context, part.name);
-    const bool must_fail_over = part.is_replicated && !is_in_quorum;
-    if (must_fail_over && !part.is_container)
+    // The judge excuses no outage for a replicated part outside the quorum. So the pause of its
+    // only instance must end in time, or a correct service would fail.
+    if (part.is_replicated && !is_in_quorum && !is_spare(context, part))
       return context.scope.takeover_pause_within(quorum.outage_ms / 4 * 3);
-    if (must_fail_over || quorum.can_spare(part.name)) is_limited = true;
+    if (is_spare(context, part)) has_spare = true;
     if (is_in_quorum ? part.is_replicated : may_have_standby(context, step)) has_standby = true;
   }
-  if (is_limited) return context.scope.takeover_pause_within(quorum.away_ms());
+  if (has_spare) return context.scope.takeover_pause_within(quorum.away_ms());
   return has_standby ? failover_pause_ms(context) : 0;
+}
+
+bool allows_pause(const experiment::ExploreScope& scope) {
+  return std::ranges::any_of(fault::fault_table(), [&scope](const fault::FaultKind* kind) {
+    return kind->effect == fault::FaultEffect::Pauses && scope.allows(kind->name);
+  });
+}
+
+// Only such a pause is sure to hit an instance that is in use. An idle one may still poll.
+bool is_paused_as_sender(const PlanContext& context, const std::string& part) {
+  const Observation& seen = context.observation;
+  const auto hits_it = [&](const FaultPlace& place) {
+    const Step& step = *place.step;
+    return is_paused_at(place) && step.senders == std::vector{part} &&
+           (step.own || !has_point(seen.background, step.point));
+  };
+  return std::ranges::any_of(places_of(context.workload.operation, seen), hits_it);
 }
 
 // The steps of one replica alone have no place in the order of an operation, but they have a time.
@@ -144,16 +169,34 @@ std::vector<TakeoverStep> takeover_steps(const PlanContext& context, std::uint64
   return out;
 }
 
-bool shortens_pauses_of_members(const PlanContext& context) {
+std::uint32_t spare_instance_pause_ms(const PlanContext& context, const std::string& part) {
+  const std::optional<Quorum>& quorum = context.workload.quorum;
+  if (!quorum || is_member(context, part) || !lists(context.observation.with_spare_instance, part))
+    return 0;
+  return context.scope.takeover_pause_within(quorum->away_ms());
+}
+
+std::vector<std::string> untried_pauses_of_spares(const PlanContext& context) {
   const std::optional<Quorum>& quorum = context.workload.quorum;
   const experiment::ExploreScope& scope = context.scope;
-  if (!quorum || !quorum->has_spare || !scope.allows("SIGSTOP")) return false;
-  const auto can_be_hit = [&context](const std::string& member) {
-    return context.topology.takes_signals(member);
-  };
+  if (!quorum || !allows_pause(scope)) return {};
+  std::vector<std::string> out;
+  bool needs_long_pause = false;
+  for (const ExploredPart& part : context.topology.parts) {
+    if (!part.takes_signals()) continue;
+    const bool has_spare_instance = spare_instance_pause_ms(context, part.name) > 0;
+    if (has_spare_instance || quorum->can_spare(part.name)) needs_long_pause = true;
+    if (has_spare_instance && !is_paused_as_sender(context, part.name))
+      out.push_back("a pause of the active replica of " + part.name +
+                    ": no pause is aimed at a call that only this replica makes, so each may have "
+                    "hit an idle one");
+  }
   const std::uint32_t due_ms = quorum->away_ms();
-  return std::ranges::any_of(quorum->members, can_be_hit) &&
-         std::max(scope.pause_ms, scope.takeover_pause_within(due_ms)) < due_ms;
+  if (needs_long_pause && std::max(scope.pause_ms, scope.takeover_pause_within(due_ms)) < due_ms)
+    out.emplace_back(
+        "pauses of a spare member or replica for longer than `outage_ms`: "
+        "`explore.takeover_pause_ms`, or the limit of 10 minutes, shortens them");
+  return out;
 }
 
 }  // namespace roulette::chaos::explore

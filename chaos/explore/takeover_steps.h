@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "chaos/explore/explored_kind.h"
@@ -28,10 +29,13 @@ struct TakeoverStep {
 [[nodiscard]] std::vector<TakeoverStep> takeover_steps(const PlanContext& context,
                                                        std::uint64_t version);
 
-// For "Not covered". The member may have no step, and then no point names that.
-inline constexpr char kShortenedPauses[] =
-    "pauses of a spare member for longer than `outage_ms`: `explore.takeover_pause_ms`, or the "
-    "limit of 10 minutes, shortens them";
-[[nodiscard]] bool shortens_pauses_of_members(const PlanContext& context);
+// How long a pause at any time must last, if a signer has to go on without one instance of this
+// part, which is not a member. Otherwise 0.
+[[nodiscard]] std::uint32_t spare_instance_pause_ms(const PlanContext& context,
+                                                    const std::string& part);
+
+// For "Not covered": the pauses of a spare member or instance that are too short or too few. Such a
+// part may have no step, and then no point names that.
+[[nodiscard]] std::vector<std::string> untried_pauses_of_spares(const PlanContext& context);
 
 }  // namespace roulette::chaos::explore

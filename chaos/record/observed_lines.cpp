@@ -50,6 +50,11 @@ void NotInterceptedLine::fields(FieldVisitor& field) {
   field("why", &why);
 }
 
+void InstancesLine::fields(FieldVisitor& field) {
+  field("part", &part);
+  field("count", &count);
+}
+
 void BlindSpotLine::fields(FieldVisitor& field) {
   field("text", &text);
 }

@@ -65,6 +65,14 @@ struct NotInterceptedLine {
   void fields(FieldVisitor& field);
 };
 
+// Of a part that may have several.
+struct InstancesLine {
+  static constexpr std::string_view kKind = "instances";
+  std::string_view part = {};
+  std::int64_t count = 0;  // 0: unknown
+  void fields(FieldVisitor& field);
+};
+
 struct BlindSpotLine {
   static constexpr std::string_view kKind = "blind-spot";
   std::string_view text = {};

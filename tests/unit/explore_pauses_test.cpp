@@ -11,7 +11,6 @@
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_drafts.h"
-#include "chaos/explore/takeover_steps.h"
 #include "common/base/strings.h"
 #include "tests/unit/planned_exploration.h"
 
@@ -185,18 +184,18 @@ struct RetriedPauses {
                                  {"restarted_us", seconds(100 * rule + 122).us},
                                  {"proof", proof}});
   }
-  // An empty `told` stands for a timeout.
+  // An empty `reply` stands for a timeout.
   void request(const std::string& key, const char* intent, std::int64_t from_s, std::int64_t to_s,
-               const std::string& told) {
+               const std::string& reply) {
     ++op;
     run->write("history.ndjson", {{"type", "invoke"},
                                   {"op", op},
                                   {"key", key},
                                   {"intent", intent},
                                   {"t_us", seconds(from_s).us}});
-    json end{{"type", told.empty() ? "no_answer" : "answer"}, {"op", op}};
+    json end{{"type", reply.empty() ? "no_answer" : "answer"}, {"op", op}};
     end["t_us"] = seconds(to_s).us;
-    if (!told.empty()) end["told"] = told;
+    if (!reply.empty()) end["told"] = reply;
     run->write("history.ndjson", end);
   }
   void unanswered_pause(std::int64_t rule) {
@@ -227,11 +226,18 @@ std::string replaced(std::string text, const std::string& old, const std::string
   return text.replace(text.find(old), old.size(), by);
 }
 
-Service slow_signers(const std::string& quorum, const std::string& called_port = "9") {
-  std::string text = replaced(kSigners, "[api, store, third], threshold: 2", quorum);
+Service slow_signers(const std::string& quorum, const std::string& called_port = "9",
+                     const std::string& scope = "{}") {
+  std::string text = replaced(kSigners + ("    explore: " + scope + "\n"),
+                              "[api, store, third], threshold: 2", quorum);
   text = replaced(text, "outage_ms: 2000", "outage_ms: 19500");
   return Service(replaced(text, "127.0.0.1:3/", "127.0.0.1:" + called_port + "/").c_str());
 }
+
+bool mentions(const Sentences& sentences, const char* words) {
+  return joined(sentences, "\n").find(words) != std::string::npos;
+}
+constexpr char kShortened[] = "pauses of a spare member or replica";
 
 // It pays before it answers. `store` sends nothing and is not called, like a sticky standby.
 Service with_idle_standby() {
@@ -248,7 +254,7 @@ TEST_CASE("a pause in which no retry got a result is named, and repeated beyond 
   struct Request {
     const char* intent;
     std::int64_t from_s, to_s;
-    const char* told;
+    const char* reply;
   };
   const Request stalled{"new", 99, 109, ""}, resumed{"retry", 119, 123, "accepted"};
   const auto [how, is_unanswered, requests] =
@@ -279,7 +285,7 @@ TEST_CASE("a pause in which no retry got a result is named, and repeated beyond 
   pauses.pause(0, how == "takeover" ? "takeover" : "limit");
   pauses.request("other", "new", 99, 100, "accepted");
   for (const Request& one : requests)
-    pauses.request("a", one.intent, one.from_s, one.to_s, one.told);
+    pauses.request("a", one.intent, one.from_s, one.to_s, one.reply);
   CHECK(ids_in(pauses.run->follow_ups()) ==
         (is_unanswered ? RetriedPauses::pauses_at({"db.claim"}, 81) : kNoSentences));
   const Exploration named = pauses.named();
@@ -325,6 +331,17 @@ TEST_CASE("an approval that allows no pause beyond a failover prevents a pass") 
   REQUIRE(plan.cells.size() == 1);
   CHECK(prevents_a_pass(plan.cells.front()));
   CHECK(plan.cells.front().result.reason.find("explore.takeover_pause_ms") != std::string::npos);
+}
+
+TEST_CASE("a pause beyond a failover that the plan does not have prevents a pass") {
+  RetriedPauses pauses(with_idle_standby(), {"db.claim"});
+  pauses.unanswered_pause(0);
+  for (Cell& cell : pauses.planned.state.cells) {
+    if (cell.result.id.ends_with("/22000ms")) cell.rules.front().among = {"api"};
+  }
+  const CellPlan plan = pauses.run->follow_ups();
+  REQUIRE(plan.cells.size() == 1);
+  CHECK(prevents_a_pass(plan.cells.front()));
 }
 
 TEST_CASE("an approval covers the file's pause beyond a failover, and no other longer fault") {
@@ -385,25 +402,86 @@ TEST_CASE("a takeover from one part says nothing about another part's step with 
 
 TEST_CASE("a signer's replicated part is paused beyond a failover, if its objective allows that") {
   const std::string others = "[store, third], threshold: 1";
-  const auto [quorum, in_compose, stated_ms, for_ms] =
-      GENERATE_COPY(table<std::string, bool, std::uint32_t, std::uint32_t>(
-          {{"[api], threshold: 1", false, 0, 61'000},
-           {"[api], threshold: 1", false, 90'000, 90'000},
-           {others, true, 0, 20'000},
-           {others, true, 12'000, 12'000},
-           {others, false, 0, 14'625},
-           {others, false, 90'000, 14'625}}));
+  const auto [quorum, kind, stated_ms, for_ms] =
+      GENERATE_COPY(table<std::string, std::string, std::uint32_t, std::uint32_t>(
+          {{"[api], threshold: 1", "one pod", 0, 61'000},
+           {"[api], threshold: 1", "two pods", 0, 61'000},
+           {"[api], threshold: 1", "one pod", 90'000, 90'000},
+           {others, "Compose", 0, 20'000},
+           {others, "Compose", 12'000, 12'000},
+           {others, "two pods", 0, 20'000},
+           {others, "two pods", 90'000, 20'000},
+           {others, "one pod", 0, 14'625},
+           {others, "one pod", 90'000, 14'625}}));
+  CAPTURE(quorum, kind, stated_ms);
   Service service = slow_signers(quorum);
-  edit_first_part(service, [is_container = in_compose](auto& target) {
+  edit_first_part(service, [is_container = kind == "Compose"](auto& target) {
     target.replicated = true;
     target.is_container = is_container;
   });
+  if (kind == "two pods") service.seen.with_spare_instance = {"api"};
   RetriedPauses pauses(service, {"db.claim"}, 0);
   pauses.planned.scope.takeover_pause_ms = stated_ms;
   pauses.pause(0);
   const CellPlan plan = pauses.run->follow_ups();
   REQUIRE(plan.cells.size() == 1);
   CHECK(duration_ms(plan.cells.front().rules.at(0)) == for_ms);
+}
+
+TEST_CASE("a spare instance's pause at any time outlasts the outage that the file allows") {
+  const auto [quorum, with_spare, is_long] = GENERATE(table<std::string, std::string, bool>(
+      {{"[api, third], threshold: 2", "store", true},
+       {"[api, third], threshold: 2", "api", false},
+       {"[api, store], threshold: 2", "store", false}}));  // the judge excuses a member
+  CAPTURE(quorum, with_spare);
+  Service service = slow_signers(quorum);
+  service.seen.with_spare_instance = {with_spare};
+  Planned planned{service};
+  const std::size_t cell = cells_named(planned.state, {"(any time)/SIGSTOP/store"}).at(0);
+  CellRule& pause = planned.state.cells.at(cell).rules.front();
+  CHECK(duration_ms(pause) == (is_long ? 20'000 : planned.scope.pause_ms));
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  pause = signal_rule(pause, chaos::targets::RecoverHow::Continue, planned.scope.pause_ms);
+  CHECK(planned.claims(planned.state).check_cells().size() == (is_long ? 1 : 0));
+}
+
+TEST_CASE("a pass names a spare's pause that is shortened, or that may have hit an idle replica") {
+  const auto [quorum, with_spare] = GENERATE(
+      table<std::string, Sentences>({{"[api, store], threshold: 1", {}},
+                                     {"[third], threshold: 1", {"api"}},
+                                     {"[third], threshold: 1", {"store"}}}));  // it sends nothing
+  const bool is_shortened = GENERATE(false, true), may_be_idle = lists(with_spare, "store");
+  CAPTURE(quorum, with_spare, is_shortened);
+  Service service = slow_signers(quorum, "9", is_shortened ? "{takeover_pause_ms: 500}" : "{}");
+  service.seen.with_spare_instance = with_spare;
+  RetriedPauses pauses(Planned{service}, {});
+  pauses.planned.state.runs.pop_back();
+  const Exploration named = pauses.named();
+  CHECK(named.untried_takeovers ==
+        (is_shortened || may_be_idle ? Sentences{"(any time)"} : kNoSentences));
+  CHECK(mentions(named.not_planned, kShortened) == is_shortened);
+  CHECK(mentions(named.not_planned, "the active replica of store") == may_be_idle);
+  auto claims = pauses.planned.claims(pauses.planned.state);
+  CHECK(lists(claims.check_untested(), "`untried_takeovers` is not what its runs leave out") ==
+        (is_shortened || may_be_idle));
+  CHECK(mentions(claims.caveats().not_covered, "the active replica of store") == may_be_idle);
+  pauses.planned.state.version = kTakeoverPausesVersion;
+  CHECK(pauses.named().untried_takeovers == kNoSentences);
+}
+
+TEST_CASE("only a pause at a call that idle replicas do not make is sure to hit the active one") {
+  const std::string how = GENERATE("alone", "shared", "no pause", "poll", "own despite a poll");
+  CAPTURE(how);
+  Service service = slow_signers("[third], threshold: 1");
+  service.seen.with_spare_instance = {"api"};
+  for (Step& step : service.seen.steps) {
+    if (how == "shared") step.senders = {"api", "store"};
+    step.spared.pause = how == "no pause";
+    if (how.ends_with("poll")) service.seen.background.push_back(step);
+    step.own = how == "own despite a poll";
+  }
+  CHECK(mentions(service.plan().not_planned, "the active replica of api") ==
+        (how != "alone" && how != "own despite a poll"));
 }
 
 TEST_CASE("a spare member's pause at any time outlasts the outage that the file allows") {
@@ -415,11 +493,12 @@ TEST_CASE("a spare member's pause at any time outlasts the outage that the file 
   Planned planned{Service(text.c_str())};
   CellRule& pause = planned.state.cells.at(cells_named(planned.state, {id}).at(0)).rules.front();
   CHECK(duration_ms(pause) == for_ms);
-  CHECK(lists(planned.state.not_planned, kShortenedPauses) == !more.empty());
+  CHECK(mentions(planned.state.not_planned, kShortened) == !more.empty());
   planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
+  if (!more.empty()) planned.state.untried_takeovers = {"(any time)"};
   auto claims = planned.claims(planned.state);
   CHECK(claims.check_untested() == kNoSentences);
-  CHECK(lists(claims.caveats().not_covered, kShortenedPauses) == !more.empty());
+  CHECK(mentions(claims.caveats().not_covered, kShortened) == !more.empty());
   CHECK(footprint_of(planned.service.file, planned.scope).at("kinds").at("SIGSTOP") >= for_ms);
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
   pause = signal_rule(pause, chaos::targets::RecoverHow::Continue, planned.scope.pause_ms);
@@ -434,7 +513,7 @@ TEST_CASE("a spare member's pause counts as shortened only if one is due and can
   std::string text = replaced(kSigners, "outage_ms: 2000", "outage_ms: 900000");
   text = replaced(text, "[api, store, third], threshold: 2", "[api, store], threshold: 1");
   const Service service((text + "    explore: " + more + "\n").c_str());
-  CHECK(lists(service.plan().not_planned, kShortenedPauses) == is_shortened);
+  CHECK(mentions(service.plan().not_planned, kShortened) == is_shortened);
 }
 
 TEST_CASE("the client calls a Compose service directly if it has one container") {

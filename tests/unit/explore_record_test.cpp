@@ -149,7 +149,7 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
     const char* message;
   };
   for (const Damage& damage : std::vector<Damage>{
-           {"/version", 14, "version must be 1 to 13"},
+           {"/version", 15, "version must be 1 to 14"},
            {"/verdict", "pass", "verdict must be fail"},
            {"/extra", 1, "extra is not a known key"},
            {"/used_s", -1, "used_s must be a number"},

@@ -574,6 +574,28 @@ TEST_CASE("a gateway with hundreds of steps gets a small plan that kills it afte
   }
 }
 
+TEST_CASE("pods have a spare instance unless the run counted only those that one fault hits") {
+  const auto [pods, count, has_spare] =
+      GENERATE(table<std::string, int, bool>({{"selector: app=api", 2, true},
+                                              {"selector: app=api", 1, false},
+                                              {"selector: app=api", 0, true},
+                                              {"selector: app=api, victims: 2", 2, false},
+                                              {"pod: api-0", 0, false}}));
+  const std::uint64_t version = GENERATE(kSpareInstancesVersion - 1, kSpareInstancesVersion);
+  CAPTURE(pods, count, version);
+  ObservedRun run;
+  run.version = version;
+  run.text.insert(run.text.find("      taps:"), "        worker: {pods: {namespace: pay, " + pods +
+                                                    "}}\n"
+                                                    "      kubernetes: {context: test}\n");
+  run.text += "    blast_radius: {pods: 2}\n";
+  run.add("instances", {{"part", "worker"}, {"count", count}});
+  const Observation seen = run.observe([&](int) { run.broadcast(); }).value();
+  CHECK(seen.with_spare_instance ==
+        (has_spare && version == kSpareInstancesVersion ? Lines{"worker"} : Lines{}));
+  CHECK(parse_observation(observation_json(seen)).value() == seen);
+}
+
 TEST_CASE("a recording that was cut short, or is malformed, gives no observation") {
   ObservedRun cut;
   CHECK_FALSE(cut.observe([&](int n) { cut.add(n == 3 ? "limit" : "other", json::object()); }));

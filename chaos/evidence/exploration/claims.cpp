@@ -268,18 +268,16 @@ Sentences Claims::check_recoveries() {
 void Claims::check_pauses(Sentences& out) {
   const explore::Topology topology = explore::topology_of(explored_, scope_, workload_);
   const explore::PlanContext context{scope_, workload_, topology, exploration_.observation};
-  const Sentences takeovers = retry_pauses_.untried_takeovers(context, exploration_);
-  if (exploration_.untried_takeovers != takeovers)
+  if (exploration_.untried_takeovers != retry_pauses_.untried_takeovers(context, exploration_))
     out.emplace_back("`untried_takeovers` is not what its runs leave out");
-  if (!takeovers.empty())
-    record::note_once(caveats_.not_covered,
-                      retry_pauses_.untried_takeovers_sentence(context, exploration_));
+  if (const auto sentence = retry_pauses_.untried_takeovers_sentence(context, exploration_))
+    record::note_once(caveats_.not_covered, *sentence);
   for (const Cell* pause : retry_pauses_.too_short(context, exploration_))
     out.push_back("it passes without a pause that outlasts the client's retries at " +
                   pause->result.point);
   if (exploration_.version < explore::kTakeoverPausesVersion) return;
-  if (explore::shortens_pauses_of_members(context))
-    record::note_once(caveats_.not_covered, explore::kShortenedPauses);
+  for (const std::string& pauses : explore::untried_pauses_of_spares(context))
+    record::note_once(caveats_.not_covered, pauses);
   for (const auto& pause : retry_pauses_.without_takeover(context, exploration_)) {
     if (pause.is_too_short())
       record::note_once(

@@ -12,6 +12,7 @@
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/observe/recovery_calls.h"
 #include "chaos/explore/places.h"
+#include "chaos/explore/takeover_steps.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
 
@@ -235,7 +236,9 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
             : least_length_ms(cell.length, scope_.pause_ms, workload_, version_);
     if (kind == "SIGSTOP" && site.site != Site::Wait && version_ >= explore::kTakeoverPausesVersion)
       least_ms =
-          std::max(least_ms, scope_.takeover_pause_within(least_down_ms(site.victim, nullptr)));
+          std::max({least_ms, scope_.takeover_pause_within(least_down_ms(site.victim, nullptr)),
+                    explore::spare_instance_pause_ms({scope_, workload_, topology_, observation_},
+                                                     site.victim.name)});
     out.push_back({kind, site.victim, required_steps(site), least_ms});
   }
 }

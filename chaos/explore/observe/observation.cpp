@@ -424,6 +424,10 @@ Result<Observation> read_observation(const std::string& run_dir,
   if (folds) fold_steps(observation, plan, version);
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
+    const std::int64_t seen = recording->instances[part.name];
+    if (version >= kSpareInstancesVersion && part.target.replicated &&
+        (seen == 0 || seen > part.target.victims))
+      observation.with_spare_instance.push_back(part.name);
     if (!part.is_started_by_run() && !part.target.is_container)  // the plan names those
       observation.blind_spots.push_back("the system calls of " + part.name +
                                         " were not observed: it has no `command`");

@@ -38,6 +38,8 @@ inline constexpr std::uint64_t kLateRepairsVersion = 9;
 inline constexpr std::uint64_t kEachFileChangeVersion = 10;
 // The first that tells files apart by their whole path, and random names by their use.
 inline constexpr std::uint64_t kUnrelatedFilesVersion = 11;
+// The first with Observation::with_spare_instance.
+inline constexpr std::uint64_t kSpareInstancesVersion = 14;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 
@@ -103,6 +105,8 @@ struct Observation {
   std::vector<std::string> blind_spots;  // sentences: what could not be observed, and why
   // Parts with a `command` whose system calls could not be intercepted.
   std::vector<std::string> not_intercepted;
+  // Replicated parts, unless they were seen to have only the instances that one fault hits.
+  std::vector<std::string> with_spare_instance;
 
   bool operator==(const Observation&) const = default;
 };

@@ -116,6 +116,8 @@ json observation_json(const Observation& observation) {
            {"blind_spots", observation.blind_spots},
            {"not_intercepted", observation.not_intercepted}};
   if (!observation.of_status.empty()) out["of_status"] = observation.of_status;
+  if (!observation.with_spare_instance.empty())
+    out["with_spare_instance"] = observation.with_spare_instance;
   return out;
 }
 
@@ -132,6 +134,7 @@ Result<Observation> parse_observation(const json& object) {
     out.of_status = object.value("of_status", std::vector<std::string>{});
     object.at("blind_spots").get_to(out.blind_spots);
     object.at("not_intercepted").get_to(out.not_intercepted);
+    out.with_spare_instance = object.value("with_spare_instance", std::vector<std::string>{});
     return out;
   } catch (const std::exception& error) {
     return Error{ErrorKind::Usage, std::string("the observation is malformed: ") + error.what()};

@@ -93,6 +93,10 @@ struct Lines {
       recording.blind_spots.push_back("the system calls of " + part +
                                       " were not observed: " + std::string(unseen.why));
     }
+    if (head.kind == record::InstancesLine::kKind) {
+      const auto instances = line.read<record::InstancesLine>();
+      recording.instances[std::string(instances.part)] = instances.count;
+    }
     if (head.kind == record::ObservedLimitLine::kKind) limit_us = head.t_us;
     ended = head.kind == record::StateEndLine::kKind;
   }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -81,6 +82,7 @@ struct Recording {
   std::vector<Pass> passes;  // only those within a period
   std::vector<Period> periods;
   std::vector<std::string> blind_spots, not_intercepted;
+  std::map<std::string, std::int64_t> instances;  // by part; see record::InstancesLine
 
   [[nodiscard]] std::span<Pass> passes_of(const Period& period) {
     return std::span(passes).subspan(period.begin, period.end - period.begin);

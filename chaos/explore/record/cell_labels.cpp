@@ -36,7 +36,7 @@ std::string trigger_label(const CellTrigger& at) {
 // Of a cell that was not planned for a place.
 std::string row_of_rule(const CellRule& rule) {
   if (rule.trigger) return rule.trigger->point;
-  return rule.target.kind == TargetKind::Workload ? "(" + rule.target.name + ")" : "(any time)";
+  return rule.target.kind == TargetKind::Workload ? "(" + rule.target.name + ")" : kAnyTimeRow;
 }
 
 bool is_row_of(std::string_view row, const CellRule& rule) {

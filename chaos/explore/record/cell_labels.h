@@ -10,6 +10,8 @@
 
 namespace roulette::chaos::explore {
 
+inline constexpr char kAnyTimeRow[] = "(any time)";
+
 // The row of a step is its point, then one of these or nothing, then kRowNumber and a number if
 // several steps would have the same row.
 inline constexpr char kAtTimes[] = " (at times)";

@@ -21,7 +21,7 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 13;     // 1 had no network faults
+inline constexpr std::uint64_t kExplorationVersion = 14;     // 1 had no network faults
 inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
 inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
 // The first with a closing run, measured times, and findings that are grouped and have a rate.

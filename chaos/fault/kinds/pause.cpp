@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/explore/takeover_steps.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/kinds/irreversible_steps.h"
 #include "chaos/fault/kinds/registration.h"
@@ -166,9 +167,12 @@ std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context
   if (at.site == explore::Site::AnyTime)
     danger = context.workload.quorum ? explore::kOnceEach : explore::kUnlikely;
   if (at.site == explore::Site::Role) danger = explore::kOnceEach;
-  // A spare member may send nothing, and then only this pause can outlast a slow failover.
+  // A spare member or instance may send nothing. Then only this pause can outlast a slow failover.
   const std::uint32_t least_ms =
-      at.site == explore::Site::Wait ? 0 : context.scope.takeover_pause_within(at.length_ms);
+      at.site == explore::Site::Wait
+          ? 0
+          : std::max(context.scope.takeover_pause_within(at.length_ms),
+                     explore::spare_instance_pause_ms(context, at.victim.name));
   explore::CellRule pause = explore::signal_rule(at.aim, targets::RecoverHow::Continue,
                                                  std::max(context.scope.pause_ms, least_ms));
   if (const auto ms = takeover_after_ms(context, at.place))

@@ -82,6 +82,9 @@ PointRecorder::PointRecorder(SystemState& system, PartVictims& parts, TapPoints&
   for (const auto& [name, member] : parts_.members()) {
     CallWatch* watch = member.part.call_watch();
     if (watch != nullptr && member.part.plan().needs.observed) watch_calls(name, *watch);
+    if (member.part.plan().target.replicated)
+      write_line(record::InstancesLine::kKind,
+                 record::InstancesLine{name, std::ssize(member.part.locations())});
   }
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     servers_[tap.name] = taps_.trace({"", "", "", tap.to}).receiver;
