@@ -43,3 +43,5 @@ python_test("unit: both verifiers reject Ed25519 points of small order"
   ${rules_test} Ed25519 KeyOfNobody)
 python_test("unit: no late request of an abandoned refresh damages the resharing twin"
   ${CMAKE_CURRENT_SOURCE_DIR}/resharing_twin_test.py)
+python_test("unit: concurrent lookups in the example payout service find their own orders"
+  ${CMAKE_CURRENT_SOURCE_DIR}/payout_service_test.py)

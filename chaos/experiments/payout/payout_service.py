@@ -57,7 +57,9 @@ class Node:
 class Payouts:
     def __init__(self, careful: bool, node: Node, books: str) -> None:
         self.careful, self.node, self.lock = careful, node, threading.Lock()
-        self.books = sqlite3.connect(books, check_same_thread=False, isolation_level=None)
+        # From Python 3.12 on, threads that share a cached statement get each other's rows.
+        self.books = sqlite3.connect(books, check_same_thread=False, isolation_level=None,
+                                     cached_statements=0)
         self.books.execute("PRAGMA synchronous=FULL")
         self.books.execute("CREATE TABLE IF NOT EXISTS payouts (id PRIMARY KEY, tx, txid)")
 
