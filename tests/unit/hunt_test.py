@@ -142,6 +142,10 @@ class Command(WithStandIn):
         self.assertEqual(self.hunt(PAIR), 0)
         self.assertEqual((self.calls(), len(self.kept())), (["flaw", "twin", "twin"], 1))
 
+    def test_the_last_line_names_a_flaw_that_never_did_damage(self):
+        self.assertEqual(self.hunt(PAIR, flaw=("pass", "")), 2)
+        self.assertIn("toy/high-s did no damage", self.said.splitlines()[-1])
+
     def test_an_interruption_loses_only_the_running_pairs(self):
         hunt = self.start(PAIR, "--sample", twin=("hang", ""))
         wait_for(lambda: len(self.calls()) == 2 and list(self.folder.glob("out/outcomes/*")))

@@ -12,8 +12,6 @@ def print_pairs(results: Results) -> None:
             if outcome.state == state:
                 print(f"{state.value}: {pair.name}: {outcome.detail}" +
                       (f" ({outcome.records})" if outcome.records else ""))
-    for name in flaws_never_shown(results):
-        print(f"{name} did no damage in any pair")
 
 
 def print_table(results: Results) -> None:
@@ -33,9 +31,11 @@ def print_table(results: Results) -> None:
 def print_results(results: Results, seed: int, stopped: str) -> None:
     def count(*states: State) -> int:
         return sum(outcome.state in states for _, outcome in results)
+    never_shown = ", ".join(flaws_never_shown(results))
     print_pairs(results)
     print_table(results)
     print(f"{len(results)} pairs with seed {seed}: {count(*WRONG)} wrong, {count(*CAUGHT)} flaws "
           f"caught, {count(*RIGHT - CAUGHT)} twins right, {count(State.NO_DAMAGE)} without damage, "
           f"{count(State.COULD_NOT_RUN)} could not run, {count(State.NOT_REACHED)} not reached" +
+          (f"; {never_shown} did no damage in any pair" if never_shown else "") +
           (f"; stopped because {stopped}" if stopped else ""))
