@@ -3,9 +3,10 @@
   weights.py RESULT.xml      in the build folder: build/release/ctest.xml, after tools/test --all
 
 A test's weight is the CPU that it used, in tenths of a core. A slow variant gets half as much
-again, up to one core. Rows of tests that did not pass in that run stay as they are. A Catch2 case
-without the launcher does not report its CPU: it gets a whole core, and keeps a weight that was
-lowered by hand. Delete the row of a test that no longer exists.
+again, up to one core. Any other live test that is busy for long gets a whole core. Rows of tests
+that did not pass in that run stay as they are. A Catch2 case without the launcher does not report
+its CPU: it gets a whole core, and keeps a weight that was lowered by hand. Delete the row of a test
+that no longer exists.
 """
 import json
 import math
@@ -27,6 +28,9 @@ LEAST_WEIGHT = 2  # a test that mostly waits is still busy while it starts its p
 LEAST_LISTED_S = 2  # a shorter test has the default weight of tests/CMakeLists.txt
 # The slow variants start first and together, and their means hide that they start whole systems.
 SLOW_MARGIN = 1.5
+# Linux does not know these weights, and gives every test the same share of a busy machine. Beside
+# light tests that is about 0.2 cores, so a test that needs twice as much misses its deadlines.
+BUSY_WEIGHT, LONG_S = 2 * LEAST_WEIGHT, 20
 # These restore keys and restart several signers within a deadline. Their mean hides that burst.
 WHOLE_CORE = ("live: a signer that lost everything signs again in a drill",
               "live: every share is lost at once and comes back from backups")
@@ -56,6 +60,10 @@ def with_margin(weight):
     return max(weight, min(ONE_CORE, math.ceil(SLOW_MARGIN * weight)))
 
 
+def is_busy_for_long(weight, seconds):
+    return weight >= BUSY_WEIGHT and seconds >= LONG_S
+
+
 def measured(result):
     """(name, weight or None, seconds) of each test that passed."""
     slow = slow_tests(Path(result).parent)
@@ -68,6 +76,8 @@ def measured(result):
             weight = max(LEAST_WEIGHT, round(ONE_CORE * cpu_s / max(wall_s, 0.1)))
             if case.get("name") in slow:
                 weight = with_margin(weight)
+            elif case.get("name").startswith("live:") and is_busy_for_long(weight, seconds):
+                weight = max(weight, machine.SLOTS_PER_CORE)
         if case.get("name").startswith(WHOLE_CORE):
             weight = max(weight or 0, machine.SLOTS_PER_CORE)
         yield case.get("name"), weight, seconds
