@@ -28,6 +28,7 @@ constexpr Duration kLongestPause = seconds(8);
 constexpr Duration kWatchPause = milliseconds(200);  // after the last cell
 constexpr Duration kRetryWatch = seconds(3);         // after the hold
 constexpr Duration kBeyondReturnLimit = seconds(5);
+constexpr int kMostWrongGuesses = 2;  // a load balancer may send the next operation elsewhere
 
 std::string whole_seconds(Duration time) {
   return std::to_string(time.us / 1'000'000) + " s";
@@ -139,6 +140,8 @@ void FaultSequence::await_turn(const workload::Outcomes& outcomes) {
   if (in_time && !surveys && (could_hide_a_retry(outcomes) || could_end_a_hold(outcomes))) return;
   if (!ready_) ready_ = now_;
   if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
+  const bool is_confined = in_time && !surveys && !cells_at_risk(outcomes).empty();
+  faults_.confine_restarts(is_confined ? restarted_by_next_cell() : Parts{});
   first_ = next_;
   busy_ = now_ - kIdleBeforeFault;
   make_next_due();
@@ -152,8 +155,18 @@ void FaultSequence::make_next_due() {
   faults_.make_due(next_ - 1);
 }
 
+void FaultSequence::repeat_turn() {
+  victims_seen_[aim_of(schedule_.instances[first_])].insert(faults_.spared(first_));
+  ++wrong_guesses_;
+  next_ = first_;
+  busy_ = now_;  // the rest of the spared operation must not pass the point when it is armed again
+  enter(Step::Turn);
+}
+
 void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
   const std::size_t index = next_ - 1;
+  if (!faults_.spared(first_).empty()) return repeat_turn();
+  if (cells_at_risk(outcomes).empty()) faults_.confine_restarts({});
   if (faults_.stage(index) == Stage::Starting) {
     if (cell_in_progress() && !finished()) send_when_due(kLongestPause);
     return;
@@ -189,6 +202,7 @@ void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
     make_next_due();
     return await_injection(outcomes);
   }
+  wrong_guesses_ = 0;
   enter(Step::Recovery);
   // A fault at a point has an operation under way. One that ends quickly needs no other.
   if (schedule_.instances[first_].trigger_process) next_request_ = now_ + kPauseAfterFault;
@@ -260,14 +274,20 @@ bool FaultSequence::could_hide_a_loss(const workload::Outcomes& outcomes) const 
 // That is not waited for after a cell that has restarted the same parts itself.
 bool FaultSequence::could_hide_a_retry(const workload::Outcomes& outcomes) const {
   const Parts parts = restarted_by_next_cell();
-  const auto is_at_risk = [&](const PastCell* cell) {
-    return cell != nullptr && cell->restarted != parts && waited_since(cell->over) < kRetryWatch;
-  };
-  if (parts.empty() || past_.empty() || workload_.lifetime() == workload::Lifetime::Immediate)
-    return false;
-  return (requests_.open() > 0 && is_at_risk(&past_.back())) ||
-         std::ranges::any_of(outcomes.unreported,
-                             [&](Instant one) { return is_at_risk(cell_that_met(one)); });
+  const auto differs = [&parts](const PastCell* cell) { return cell->restarted != parts; };
+  return !parts.empty() && std::ranges::any_of(cells_at_risk(outcomes), differs);
+}
+
+std::vector<const FaultSequence::PastCell*> FaultSequence::cells_at_risk(
+    const workload::Outcomes& outcomes) const {
+  std::vector<const PastCell*> out;
+  if (past_.empty() || workload_.lifetime() == workload::Lifetime::Immediate) return out;
+  if (requests_.open() > 0) out.push_back(&past_.back());
+  for (const Instant requested : outcomes.unreported) out.push_back(cell_that_met(requested));
+  std::erase_if(out, [this](const PastCell* cell) {
+    return cell == nullptr || waited_since(cell->over) >= kRetryWatch;
+  });
+  return out;
 }
 
 // An earlier cell is tested only by the whole of its hold.
@@ -310,27 +330,38 @@ bool FaultSequence::cell_in_progress() {
   return any;
 }
 
-// A sender or a receiver is expected to be what it was before at the same tap.
+// A victim that is found late may be guessed to be the last cell's. The engine checks that guess.
 FaultSequence::Parts FaultSequence::restarted_by_next_cell() const {
   Parts out;
   for (std::size_t i = next_; i == next_ || is_second_fault(i); ++i) {
     if (!rule_of(i).fault->ends_victim()) continue;
-    const auto known = victims_seen_.find(aim_of(schedule_.instances[i]));
-    std::vector<std::string> possible;
+    Parts possible;
     for (const auto* part : experiment::possible_victim_parts(*experiment_.system, rule_of(i)))
-      possible.push_back(part->name);
-    for (const std::string& part : possible) {
-      if (possible.size() == 1 || known == victims_seen_.end() || known->second.contains(part))
-        out.insert(part);
+      possible.insert(part->name);
+    if (!past_.empty() && past_.back().restarted.size() == 1) {
+      const std::string& last = *past_.back().restarted.begin();
+      if (possible.contains(last) && is_worth_a_guess(i, last)) possible = {last};
     }
-    if (out.empty()) out.insert(possible.begin(), possible.end());
+    out.merge(possible);
   }
   return out;
+}
+
+// After a wrong guess, a first fault is tried again. A second fault cannot be.
+bool FaultSequence::is_worth_a_guess(std::size_t index, const std::string& part) const {
+  if (!experiment::is_found_late(rule_of(index).target.part)) return false;
+  const auto seen = victims_seen_.find(aim_of(schedule_.instances[index]));
+  const bool is_new = seen == victims_seen_.end();
+  if (is_second_fault(index))
+    return experiment_.sequence->optional && !is_new && seen->second == Parts{part};
+  return wrong_guesses_ < kMostWrongGuesses && (is_new || seen->second.contains(part));
 }
 
 void FaultSequence::remember_cell() {
   PastCell& cell = past_.emplace_back(PastCell{now_, {}});
   for (std::size_t i = first_; i < next_; ++i) {
+    if (const std::string& spared = faults_.spared(i); !spared.empty())
+      victims_seen_[aim_of(schedule_.instances[i])].insert(spared);
     if (faults_.stage(i) != Stage::Recovered || !rule_of(i).fault->ends_victim()) continue;
     for (const targets::Victim& victim : faults_.victims(i)) {
       cell.restarted.insert(victim.name);

@@ -56,6 +56,7 @@ class FaultSequence {
   void await_recovery();
   void watch(const workload::Outcomes& outcomes);
   void make_next_due();
+  void repeat_turn();
   void remember_cell();
   void stop(const std::string& why, bool is_problem);
 
@@ -66,11 +67,15 @@ class FaultSequence {
   [[nodiscard]] bool could_hide_a_retry(const workload::Outcomes& outcomes) const;
   [[nodiscard]] bool could_end_a_hold(const workload::Outcomes& outcomes) const;
   [[nodiscard]] bool could_hide_a_repetition(const workload::Outcomes& outcomes) const;
+  // Those after which the service may still have a retry planned.
+  [[nodiscard]] std::vector<const PastCell*> cells_at_risk(
+      const workload::Outcomes& outcomes) const;
   // The first one that was not over when an operation was requested; null if there is none.
   [[nodiscard]] const PastCell* cell_that_met(Instant requested) const;
   // Whether a fault of the cell is in progress. Stops the sequence if one takes too long.
   [[nodiscard]] bool cell_in_progress();
   [[nodiscard]] Parts restarted_by_next_cell() const;
+  [[nodiscard]] bool is_worth_a_guess(std::size_t index, const std::string& part) const;
   [[nodiscard]] const experiment::FaultRule& rule_of(std::size_t index) const;
   [[nodiscard]] bool is_second_fault(std::size_t index) const;
   // Without the time in which the workload itself kept operations from completing.
@@ -93,6 +98,7 @@ class FaultSequence {
   Instant next_request_;
   Duration pause_{};
   std::ptrdiff_t backlog_ = 0;
+  int wrong_guesses_ = 0;  // of the next cell's victim
   std::vector<PastCell> past_;
   std::map<std::string, Parts> victims_seen_;  // by target and tap
   std::string problem_;

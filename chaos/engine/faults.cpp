@@ -47,6 +47,7 @@ struct Instance : TrackedFault {
   std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
   std::string awaited;                            // the point of `after`, until it is passed
   std::string refusal;                            // why the engine itself last let a hit pass
+  std::string spared;                             // see FaultEngine::spared()
 
   [[nodiscard]] std::size_t fired() const {
     return static_cast<std::size_t>(std::ranges::count_if(
@@ -98,6 +99,7 @@ struct FaultEngine::State {
   std::vector<experiment::FaultInstance> unscheduled = {};
   fault::WorkloadTargets targets = {};
   std::function<void()> injected = [] {};
+  std::set<std::string> restartable = {};  // empty: every part
   bool ended = false, has_probes = false;
   std::size_t retired_fired = 0;  // by the faults that have left `active`
   std::uint64_t successes = 0;
@@ -210,8 +212,9 @@ struct FaultEngine::State {
   }
 
   void make_due(Instance& instance) {
-    if (instance.due) return;
+    if (instance.due || instance.phase == Phase::Over) return;
     instance.due = loop.now();
+    instance.spared.clear();
     due(instance);
   }
 
@@ -256,6 +259,7 @@ struct FaultEngine::State {
   void inject_or_defer(Instance& instance) {
     if (instance.phase != Phase::Waiting) return;  // it was given up meanwhile
     if (!aim(instance, std::nullopt)) return defer(instance);
+    if (must_spare_victim(instance)) return take_back(instance);
     awaits_gap(instance.plan) ? look_for_gap(instance, loop.now() + kLongestGap)
                               : inject_all(instance);
   }
@@ -413,6 +417,26 @@ struct FaultEngine::State {
     return true;
   }
 
+  [[nodiscard]] bool must_spare_victim(const Instance& instance) const {
+    return !instance.late_target.empty() && instance.plan.fault->ends_victim() &&
+           !restartable.empty() && !restartable.contains(instance.plan.victims.front().name);
+  }
+
+  // The fault must not just wait for the next pass: with `occurrence` or `after`, that pass may be
+  // another step of an operation.
+  void take_back(Instance& instance) const {
+    instance.spared = instance.plan.victims.front().name;
+    instance.why_not = "its target was " + instance.spared +
+                       ", whose restart could have hidden the harm of an earlier fault";
+    instance.plan.victims = {{instance.late_target, instance.late_target}};
+    instance.phase = is_second_fault(instance) ? Phase::Over : Phase::Waiting;
+    instance.due = instance.anchor = std::nullopt;
+    instance.let_pass.reset();
+    instance.sender.reset();
+    instance.refusal.clear();
+    instance.deferrals = instance.unknown_senders = 0;
+  }
+
   [[nodiscard]] Result<targets::Victim> current_leader() const {
     if (auto* finder = victims.as<targets::FindsLeader>()) return finder->leader();
     return Error{ErrorKind::Refused, "this system has no leader"};
@@ -547,8 +571,10 @@ struct FaultEngine::State {
     Instance* instance = armed_by_id(hit.arm_id);
     if (instance != nullptr && !instance->awaited.empty()) {
       pass_anchor(*instance, hit);
+    } else if (instance != nullptr && takes_hit(*instance, by, hit)) {
+      if (!must_spare_victim(*instance)) return inject_at(*instance, by, hit);
+      take_back(*instance);
     } else if (instance != nullptr) {
-      if (takes_hit(*instance, by, hit)) return inject_at(*instance, by, hit);
       instance->decline();
       if (!lacks_first_fault(*instance)) instance->refusal = instance->why_not;
       if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
@@ -790,6 +816,14 @@ const std::vector<targets::Victim>& FaultEngine::victims(std::size_t index) cons
 
 void FaultEngine::make_due(std::size_t index) {
   state_->make_due(state_->instances.at(index));
+}
+
+void FaultEngine::confine_restarts(std::set<std::string> parts) {
+  state_->restartable = std::move(parts);
+}
+
+const std::string& FaultEngine::spared(std::size_t index) const {
+  return state_->instances.at(index).spared;
 }
 
 void FaultEngine::give_up(std::size_t index, const std::string& why) {

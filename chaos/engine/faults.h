@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -71,6 +72,11 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
       std::size_t index) const;  // once it is injected
   // Arms it, or injects it as soon as the blast radius allows.
   void make_due(std::size_t index);
+  // A fault that finds its victim late may restart only these parts. Empty: any. At another victim
+  // it is taken back, as if it had never been due. A second fault is then also given up.
+  void confine_restarts(std::set<std::string> parts);
+  // The victim for which this fault was taken back. Empty if there is none, or it is due again.
+  [[nodiscard]] const std::string& spared(std::size_t index) const;
   // Of one that is pending.
   void give_up(std::size_t index, const std::string& why);
   // An operation has succeeded that was first requested after this fault was over.

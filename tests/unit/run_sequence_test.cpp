@@ -16,6 +16,8 @@
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/sequence_rules.h"
+#include "chaos/targets/senders.h"
+#include "chaos/targets/victim_capabilities.h"
 #include "chaos/workload/payments/order_outcomes.h"
 #include "common/json/json.h"
 
@@ -35,6 +37,10 @@ std::string kill_at(const std::string& trigger, const std::string& more = "") {
   return "{target: {part: payout}, trigger: {point: " + trigger + "}, " + kRestart + more + "}";
 }
 
+std::string kill_sender_at(const std::string& trigger, const std::string& more = "") {
+  return "{target: sender, trigger: {point: " + trigger + "}, " + kRestart + more + "}";
+}
+
 Experiment file_with(const std::vector<std::string>& faults) {
   std::string text = R"(title: t
 description: d
@@ -45,6 +51,7 @@ extensions:
     system:
       chain: {rpc: "http://127.0.0.1:1", cookie: c}
       parts: {payout: {command: [payout]}, db: {command: [db]}}
+      leader: {command: [who-leads]}
       taps: {node: {listen: "127.0.0.1:2", to: "127.0.0.1:1"}}
       payment:
         request: {url: "http://127.0.0.1:3/", body: {i: "{id}", to: "{address}", n: "{amount_sat}"}}
@@ -61,7 +68,7 @@ extensions:
 }
 
 // The parts, the tap and the workload. Nothing happens unless the test says so.
-struct SequenceScene final : Victims, Points, chaos::workload::Workload {
+struct SequenceScene final : Victims, Points, Senders, FindsLeader, chaos::workload::Workload {
   explicit SequenceScene(const std::vector<std::string>& faults) : experiment(file_with(faults)) {}
 
   std::vector<Victim> all() const override { return {{"payout", "payout"}, {"db", "db"}}; }
@@ -85,6 +92,10 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
     armed_at_loss = armed;
     return can_lose ? Status{} : Points::lose(by, hit);
   }
+
+  Sender sender(const std::string& /*victim*/) const override { return {sending}; }
+  Result<Victim> leader() override { return Victim{sending, sending}; }
+  std::string blind_spots(const std::string& /*tap*/) const override { return ""; }
 
   Status start(const Say& /*say*/) override { return {}; }
   chaos::workload::Generator& generator() override {
@@ -113,9 +124,13 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
     seen.newest_success = sent.back();
     wait(milliseconds(200));
   }
-  void pass_point() {
+  // The sequence does not hear of it yet.
+  void hit_point() {
     const Arm point = std::exchange(armed, std::nullopt).value();
     engine.hit({"node", "node"}, {point.id, point.point, point.passes, 1, now});
+  }
+  void pass_point() {
+    hit_point();
     wait(milliseconds(20));
   }
   void restart(const std::string& part) {
@@ -132,12 +147,20 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
     restart(part);
     come_up(part);
   }
+  // Blocks are held, so the service cannot report the order that met the fault as paid.
+  void recover_with_open_order(const std::string& part) {
+    seen.unreported = {sent.back()};
+    held = true;
+    recover(part);
+    succeed();
+  }
   [[nodiscard]] json line(std::size_t fault) const {
     return json::parse(engine.records().at(fault));
   }
 
   std::set<std::string> down;
   std::vector<std::string> killed;
+  std::string sending = "payout";  // and leading
   int starts = 0;
   std::optional<Arm> armed, armed_at_loss;
   chaos::workload::Outcomes seen;
@@ -283,10 +306,7 @@ TEST_CASE("sequence: a restart waits for an operation that may be lost") {
 TEST_CASE("sequence: a restart of another part waits while the service may plan a retry") {
   SequenceScene run({kKillPayout, kKillDb});
   run.succeed();
-  run.seen.unreported = {run.sent.back()};
-  run.held = true;
-  run.recover("payout");
-  run.succeed();
+  run.recover_with_open_order("payout");
   run.wait(seconds(10));
   CHECK(run.killed.size() == 1);
   run.held = false;
@@ -294,18 +314,126 @@ TEST_CASE("sequence: a restart of another part waits while the service may plan 
   CHECK(run.killed.size() == 2);
 }
 
-TEST_CASE("sequence: the sender at a system call is known, so its restart need not wait") {
-  const bool at_call = GENERATE(false, true);
-  const std::string point = at_call ? "payout.fsync(journal).after" : kSend;
-  SequenceScene run(
-      {kKillPayout, "{target: sender, trigger: {point: '" + point + "'}, " + kRestart + "}"});
+TEST_CASE("sequence: the sender at a system call is known, so only another part's restart waits") {
+  const std::string part = GENERATE("payout", "db");
+  SequenceScene run({kKillPayout, kill_sender_at("'" + part + ".fsync(journal).after'")});
   run.succeed();
-  run.seen.unreported = {run.sent.back()};
-  run.held = true;
+  run.recover_with_open_order("payout");
+  CHECK(run.armed.has_value() == (part == "payout"));
+}
+
+TEST_CASE("sequence: a sender that has just been restarted is killed again without a wait") {
+  SequenceScene run({kKillPayout, kill_sender_at(kSend)});
+  run.succeed();
+  run.recover_with_open_order("payout");
+  run.pass_point();
+  CHECK(run.killed == Names{"payout", "payout"});
+}
+
+TEST_CASE("sequence: an unexpected sender is spared until a retry has had its time") {
+  const std::string anchor = "node.sign.request.before";
+  SequenceScene run({kill_sender_at(kSend), kill_sender_at(std::string(kSend) + ", after: " +
+                                                           anchor + ", occurrence: 2")});
+  run.succeed();
+  run.pass_point();
+  run.recover_with_open_order("payout");
+  run.sending = "db";
+  for (int tries = 0; tries < 2; ++tries) {  // the next operation may reach `payout` again
+    REQUIRE((run.armed && run.armed->point == anchor));
+    run.pass_point();
+    CHECK(run.armed->passes == 2);
+    run.wait(seconds(1));
+    run.pass_point();
+    CHECK_FALSE(run.armed);  // the spared operation goes on for a moment
+    run.wait(seconds(5));
+  }
+  CHECK_FALSE(run.armed);
+  CHECK(run.killed == Names{"payout"});
+  CHECK(run.line(2)["had_turn"] == false);
+  run.held = false;
+  run.wait(milliseconds(200));
+  REQUIRE((run.armed && run.armed->point == anchor));
+  run.pass_point();
+  run.pass_point();
+  CHECK(run.killed == Names{"payout", "db"});
+}
+
+TEST_CASE("sequence: a new leader is spared until a retry has had its time") {
+  SequenceScene run({kKillPayout, "{target: leader, " + kRestart + "}"});
+  run.succeed();
+  run.sending = "db";
+  run.recover_with_open_order("payout");
+  run.wait(seconds(5));
+  CHECK(run.killed == Names{"payout"});
+  run.held = false;
+  run.wait(milliseconds(200));
+  CHECK(run.killed == Names{"payout", "db"});
+}
+
+TEST_CASE("sequence: any sender is killed once the earlier cell's orders are reported") {
+  SequenceScene run({kKillPayout, kill_sender_at(kSend)});
+  run.succeed();
+  run.recover_with_open_order("payout");
+  run.seen.unreported.clear();
+  run.wait(milliseconds(20));
+  run.sending = "db";
+  run.pass_point();
+  CHECK(run.killed == Names{"payout", "db"});
+}
+
+TEST_CASE("sequence: a second kill of an unexpected sender counts as not tried") {
+  const std::string again = kill_sender_at(kSend, ", during_recovery: true");
+  SequenceScene run({kill_sender_at(kSend), kKillPayout, again, kKillPayout, again});
+  const bool is_optional = run.experiment.sequence->optional = GENERATE(false, true);
+  run.succeed();
+  run.pass_point();
+  run.recover_with_open_order("payout");
+  REQUIRE(run.killed.size() == (is_optional ? 2 : 1));  // a file that needs it does not risk that
+  if (!is_optional) return;
   run.recover("payout");
+  run.sending = "db";
+  run.pass_point();
+  CHECK(run.line(3)["had_turn"] == false);
   run.succeed();
-  run.wait(seconds(1));
-  CHECK(run.armed.has_value() == at_call);
+  run.wait(seconds(5));
+  CHECK(run.killed == Names{"payout", "payout"});  // and the next cell waits
+  run.held = false;
+  run.wait(milliseconds(200));
+  CHECK(run.killed.size() == 3);
+}
+
+TEST_CASE("sequence: a second kill that was armed early and taken back is not armed again") {
+  SequenceScene run(
+      {kill_sender_at(kSend),
+       "{target: {tap: node}, trigger: {point: " + std::string(kSend) + "}, do: lose-answer}",
+       kill_sender_at(kSend, ", during_recovery: true")});
+  run.succeed();
+  run.pass_point();
+  run.recover_with_open_order("payout");
+  run.sending = "db";
+  run.hit_point();
+  run.pass_point();
+  CHECK(run.line(2)["fired"] == true);
+  CHECK(run.line(3)["had_turn"] == false);
+  CHECK_FALSE(run.armed);
+}
+
+TEST_CASE("sequence: each cell may guess its sender, and a survey takes any") {
+  const bool survey = GENERATE(false, true);
+  SequenceScene run({kill_sender_at(kSend), kill_sender_at(kSend), kill_sender_at(kSend)});
+  run.experiment.sequence->survey = survey;
+  run.succeed();
+  run.pass_point();
+  for (int cell = 0; cell < 2; ++cell) {
+    run.recover_with_open_order(run.killed.back());
+    run.sending = "db";
+    run.pass_point();
+    if (survey) continue;
+    run.wait(milliseconds(200));
+    run.sending = "payout";
+    run.pass_point();
+  }
+  CHECK(run.killed == (survey ? Names{"payout", "db", "db"} : Names(3, "payout")));
 }
 
 TEST_CASE("sequence: a survey does not wait for what a restart has left, unless it seems lost") {
@@ -435,8 +563,7 @@ TEST_CASE("sequence: a second fault is armed before a tap drops the message of t
        kill_at(reaction, ", during_recovery: true")});
   run.can_lose = GENERATE(true, false);
   run.succeed();
-  const Arm first = std::exchange(run.armed, std::nullopt).value();
-  run.engine.hit({"node", "node"}, {first.id, first.point, first.passes, 1, run.now});
+  run.hit_point();
   REQUIRE(run.armed_at_loss.has_value());
   CHECK(run.armed_at_loss->point == reaction);
   run.pass_point();  // before the sequence has seen the first fault
@@ -450,8 +577,7 @@ TEST_CASE("sequence: a hit after a failed first fault adds no earlier reason to 
        kill_at("node.abort.request.before", ", during_recovery: true")});
   run.can_lose = false;
   run.succeed();
-  const Arm first = std::exchange(run.armed, std::nullopt).value();
-  run.engine.hit({"node", "node"}, {first.id, first.point, first.passes, 1, run.now});
+  run.hit_point();
   const Arm second = std::exchange(run.armed, std::nullopt).value();
   run.engine.hit({"node", "node"}, {second.id, second.point, second.passes, 2, run.now});
   run.engine.declined(second.id, "it was in a block");
