@@ -182,11 +182,12 @@ class Weights(InFolder):
 
     def test_a_live_test_that_is_busy_for_long_gets_a_core(self):
         used = {"live: busy": (30, 12), "live: light": (30, 9), "live: short": (10, 4),
-                "unit: busy": (30, 12)}
+                "unit: busy": (30, 12), "live: slow": (30, 9)}
         result = self.result(*((name, "run", wall, f"used: {cpu} s of CPU in {wall} s\n")
                                for name, (wall, cpu) in used.items()))
-        with mock.patch.object(weights, "slow_tests", return_value=set()):
-            self.assertEqual([weight for _, weight, _ in weights.measured(result)], [11, 3, 4, 4])
+        with mock.patch.object(weights, "slow_tests", return_value={"live: slow"}):
+            self.assertEqual([weight for _, weight, _ in weights.measured(result)],
+                             [11, 3, 4, 4, 11])
 
 
 if __name__ == "__main__":
