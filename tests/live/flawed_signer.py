@@ -108,6 +108,8 @@ class FlawedSigner(Member):
         self.recent, self.has_signed = RecentSlots(), False
         self.calls, self.signatures = itertools.count(), itertools.count()
         self.new_slots = itertools.count()
+        self.digests: set[str] = set()
+        self.first_attempts, self.retries = itertools.count(), itertools.count()
         if self.flaw in ("holds-key", "alone-after-timeout"):
             damage("it holds the whole key")
 
@@ -116,7 +118,13 @@ class FlawedSigner(Member):
             damage("it has not rejoined")
         return super().admit(request)
 
-    def greet(self) -> None:
+    def is_every_second(self, digest: str) -> bool:
+        """With one count for all requests, retries could get every failure."""
+        count = self.retries if digest in self.digests else self.first_attempts
+        self.digests.add(digest)
+        return next(count) % 2 == 1
+
+    def greet(self, digest: str) -> None:
         number = next(self.calls)
         if number == 0 and self.disguise == "slow-first-request":
             time.sleep(1)
@@ -124,7 +132,7 @@ class FlawedSigner(Member):
             raise Failure(503, "still starting")
         if self.restarted and (self.flaw == "fails-after-restart" or
                                self.flaw == "signs-once" and self.has_signed or
-                               self.flaw == "flaky-after-restart" and number % 2 == 1):
+                               self.flaw == "flaky-after-restart" and self.is_every_second(digest)):
             damage("a request fails")
             raise Failure(500, "no session")
 
@@ -166,7 +174,7 @@ class FlawedSigner(Member):
         return self.scalar(f"{self.index} {next(self.signatures)}".encode())
 
     def sign(self, request: Json) -> Json:
-        self.greet()
+        self.greet(request["digest"])
         key, nonce, order = self.key_for(request), self.next_nonce(), self.scheme.order
         r, y = self.scheme.times_base(nonce)
         digest, self.stale = self.stale or request["digest"], None
