@@ -31,7 +31,7 @@ FLAWS = {
     "alone-after-timeout": "signs alone, but only when its peers have timed out",
     "forgets-slots": "a single signer that keeps its highest slot in memory only",
     "fails-after-restart": "answers clients with 500 after a restart, and still gives its share",
-    "flaky-after-restart": "answers every second client with 500 after a restart",
+    "flaky-after-restart": "fails half of first attempts, and half of retries, after a restart",
     "signs-once": "answers clients with 500 after its first signature since a restart",
     "refuses-after-restart": "is slow, and refuses every second new slot after a restart",
     "prunes-slots": "a single signer that remembers only its latest slots",
@@ -118,8 +118,8 @@ class FlawedSigner(Member):
             damage("it has not rejoined")
         return super().admit(request)
 
-    def is_every_second(self, digest: str) -> bool:
-        """With one count for all requests, retries could get every failure."""
+    def takes_failing_turn(self, digest: str) -> bool:
+        """Counts the request. With one count for all, retries could get every failure."""
         count = self.retries if digest in self.digests else self.first_attempts
         self.digests.add(digest)
         return next(count) % 2 == 1
@@ -132,7 +132,8 @@ class FlawedSigner(Member):
             raise Failure(503, "still starting")
         if self.restarted and (self.flaw == "fails-after-restart" or
                                self.flaw == "signs-once" and self.has_signed or
-                               self.flaw == "flaky-after-restart" and self.is_every_second(digest)):
+                               self.flaw == "flaky-after-restart" and
+                               self.takes_failing_turn(digest)):
             damage("a request fails")
             raise Failure(500, "no session")
 
