@@ -3,10 +3,10 @@
   weights.py RESULT.xml      in the build folder: build/release/ctest.xml, after tools/test --all
 
 A test's weight is the CPU that it used, in tenths of a core. A slow variant gets half as much
-again, up to one core. A long live test whose weight is then high gets a whole core. Rows of tests
-that did not pass in that run stay as they are. A Catch2 case without the launcher does not report
-its CPU: it gets a whole core, and keeps a weight that was lowered by hand. Delete the row of a test
-that no longer exists.
+again, up to one core. A live test that takes at least 20 s, and whose weight is then at least 4,
+gets a whole core. Rows of tests that did not pass in that run stay as they are. A Catch2 case
+without the launcher does not report its CPU: it gets a whole core, and keeps a weight that was
+lowered by hand. Delete the row of a test that no longer exists.
 """
 import json
 import math
