@@ -1,7 +1,7 @@
 # Quorum Roulette: see README.md for the two commands and docs/internals/architecture.md for the
 # map.
 cmake_minimum_required(VERSION 3.25)
-project(quorum-roulette VERSION 0.3.0 LANGUAGES C CXX)
+project(quorum-roulette VERSION 0.4.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

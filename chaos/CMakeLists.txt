@@ -9,7 +9,6 @@ find_path(VALIJSON_INCLUDE_DIR valijson/validator.hpp REQUIRED)
 
 # What every module is compiled with.
 add_library(chaos_settings INTERFACE)
-target_compile_definitions(chaos_settings INTERFACE ROULETTE_VERSION="${PROJECT_VERSION}")
 target_include_directories(chaos_settings INTERFACE ${CMAKE_BINARY_DIR}/generated)
 target_include_directories(chaos_settings SYSTEM INTERFACE ${VALIJSON_INCLUDE_DIR})
 target_link_libraries(chaos_settings INTERFACE roulette_flags secp256k1 simdjson::simdjson

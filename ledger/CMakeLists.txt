@@ -37,6 +37,6 @@ add_executable(roulette-ledger
   app/side_thread.cpp
   app/tables.cpp)
 target_link_libraries(roulette-ledger PRIVATE ${ROULETTE_ALLOCATOR})
-target_compile_definitions(roulette-ledger PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
+target_include_directories(roulette-ledger PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(roulette-ledger PRIVATE
   roulette_ledger_log roulette_daemon roulette_clients_file)

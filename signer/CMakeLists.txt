@@ -36,7 +36,7 @@ add_executable(roulette-signer
   app/settings.cpp
   app/signer_metrics.cpp
   app/vouch.cpp)
-target_compile_definitions(roulette-signer PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
+target_include_directories(roulette-signer PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(roulette-signer PRIVATE
   roulette_signer_core roulette_signer_token roulette_daemon
   roulette_runtime roulette_group_file roulette_clients_file roulette_passphrase

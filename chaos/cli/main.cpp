@@ -16,6 +16,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/cli/help.h"
 #include "common/base/strings.h"
+#include "common/base/version.h"
 #include "common/runtime/planted_bug.h"
 
 namespace roulette::chaos::cli {

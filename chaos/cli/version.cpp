@@ -4,6 +4,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/cli/installation.h"
 #include "chaos/experiment/registry.h"
+#include "common/base/version.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::cli {

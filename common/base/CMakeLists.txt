@@ -6,3 +6,5 @@ target_link_libraries(roulette_base PUBLIC roulette_flags)
 if(ROULETTE_MUTANTS)
   target_sources(roulette_base PRIVATE mutants.cpp)
 endif()
+
+configure_file(version.h.in ${CMAKE_BINARY_DIR}/generated/common/base/version.h @ONLY)

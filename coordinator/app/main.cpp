@@ -5,6 +5,7 @@
 // codes: 0 stopped in order, 2 something it needs is missing or does not fit (a chain other than
 // regtest too), 64 usage or configuration, 70 the control channel failed, 75 trouble that may pass
 // (disk, port), 143 a stop that was forced.
+#include "common/base/version.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/daemon_process.h"
 #include "coordinator/app/ceremony.h"

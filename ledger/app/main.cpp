@@ -4,6 +4,7 @@
 // Exit codes: 0 stopped in order, 2 something it needs is missing or does not fit, 64 usage or
 // configuration, 70 the state diverged or the control channel failed, 75 trouble that may pass
 // (disk, port, address of etcd), 143 a stop that was forced.
+#include "common/base/version.h"
 #include "common/runtime/daemon_process.h"
 #include "ledger/app/export.h"
 #include "ledger/app/live_ledger.h"

@@ -17,6 +17,7 @@
 #include <optional>
 
 #include "common/base/mutants.h"
+#include "common/base/version.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/daemon_process.h"
 #include "common/runtime/durable_file.h"

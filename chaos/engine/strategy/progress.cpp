@@ -9,6 +9,7 @@
 #include "chaos/base/text/wrapped_text.h"
 #include "chaos/engine/strategy/verdict_text.h"
 #include "common/base/strings.h"
+#include "common/base/version.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::engine {

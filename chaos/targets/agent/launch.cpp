@@ -24,6 +24,7 @@
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/base/text/words.h"
 #include "chaos/targets/agent/limits.h"
+#include "common/base/version.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::targets::agent {

@@ -20,6 +20,7 @@
 #include "chaos/targets/agent/channel.h"
 #include "chaos/targets/agent/launch.h"
 #include "chaos/targets/agent/limits.h"
+#include "common/base/version.h"
 #include "common/json/json.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/environment.h"

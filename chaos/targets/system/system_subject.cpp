@@ -16,6 +16,7 @@
 #include "chaos/targets/system/network/part_sockets.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/base/version.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::targets {
