@@ -197,6 +197,9 @@ Status try_first_operation(const experiment::Experiment& experiment, const RunOp
     return {};
   }
   RunSettings settings;
+  // The signer refuses the slots that a series has used.
+  if (std::error_code absent; fs::is_directory(options.series_dir, absent))
+    settings.series_dir = options.series_dir;
   settings.runs_dir = (runtime::temporary_folder() / "roulette-dry-run-XXXXXX").string();
   if (::mkdtemp(settings.runs_dir.data()) == nullptr)
     return Error{ErrorKind::Preflight, "cannot create " + settings.runs_dir + ": " +

@@ -1,6 +1,7 @@
 # A toy signer group with one planted flaw; see toy_signer.py and docs/guides/signers.md.
-#   roulette run FILE                    fails one-signature-per-slot
-#   roulette run FILE --var flaw=none    the correct signer passes
+# The group remembers its slots in runs/toy-signer, so each run goes on from the last in a series.
+#   roulette run FILE --series toy                    fails one-signature-per-slot
+#   roulette run FILE --series toy --var flaw=none    the correct signer passes
 title: A signer must remember its slots after a power loss
 description: >-
   The flawed signer records each slot but does not sync the file. After a power loss it helps to

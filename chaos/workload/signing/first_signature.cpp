@@ -31,11 +31,14 @@ std::string described(const Result<Answer>& answer) {
   return answer->problem.empty() ? out : out + ": " + answer->problem;
 }
 
-Error unsigned_error(const std::string& last, bool has_slot) {
+Error unsigned_error(const std::string& last, std::optional<std::int64_t> slot) {
   return {ErrorKind::Preflight,
           "the signer returned no signature (last result: " + last +
               "). Check `request` or `driver` under system/signing" +
-              (has_slot ? ", and that `first_slot` is above every slot used so far" : "")};
+              (slot ? ". If the signer has used slots up to " + std::to_string(*slot) +
+                          " before, make sure that it is the test signer. Then set `first_slot` "
+                          "just above its highest slot, or reset the signer"
+                    : "")};
 }
 
 const char* likely_cause(const signature::VerifyingKey& key, const Hash32& digest,
@@ -126,7 +129,7 @@ Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) 
     rejections = is_rejection(one.answer) ? rejections + 1 : 0;
     if (rejections >= kRejectionsPerEndpoint * endpoints || loop.now() >= until ||
         loop.run_until(cancelled, kPause))
-      return unsigned_error(described(one.answer), one.request.slot.has_value());
+      return unsigned_error(described(one.answer), one.request.slot);
   }
 }
 

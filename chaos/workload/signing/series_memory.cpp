@@ -17,6 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::uint32_t kLinesAtOnce = 1000, kChecksAtOnce = 100;
+constexpr std::int64_t kSlotsAtOnce = 16;
 
 Status read_series_file(const fs::path& file, const std::function<void(SeriesSignature)>& take,
                         const std::function<void(const SeriesTotals&)>& take_totals = {}) {
@@ -67,13 +68,20 @@ Status SeriesMemory::find_slots() {
     highest_signed_ = std::max(highest_signed_, one.slot);
     if (one.slot) next_slot_ = std::max(next_slot_, std::optional(*one.slot + 1));
   };
-  const auto take_totals = [this](const SeriesTotals& totals) {
-    next_slot_ = std::max(next_slot_, totals.next_slot);
-  };
   for (const fs::path& file : earlier_) {
+    std::optional<std::int64_t> last;  // a run that ends in order gives back what it has reserved
+    const auto take_totals = [&last](const SeriesTotals& totals) { last = totals.next_slot; };
     if (Status read = read_series_file(file, take, take_totals); !read) return read;
+    next_slot_ = std::max(next_slot_, last);
   }
   return {};
+}
+
+void SeriesMemory::reserve(std::int64_t slot) {
+  // Before the load, the signer has not shown the test key, and the next run must not ask higher.
+  if (slot < reserved_below_ || stage_ == Stage::BeforeLoad) return;
+  reserved_below_ = slot + kSlotsAtOnce;
+  own_.write(SeriesTotals::kKind, 0, SeriesTotals{0, reserved_below_});
 }
 
 void SeriesMemory::note(const SigningRequest& request, const SigningResult& result) {

@@ -37,6 +37,8 @@ class SeriesMemory {
   [[nodiscard]] std::optional<std::int64_t> highest_signed() const { return highest_signed_; }
   [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
 
+  // Before a request leaves. The signer may use its slot although the run never learns that.
+  void reserve(std::int64_t slot);
   void note(const SigningRequest& request, const SigningResult& result);
   // Of a request that is not a conflict.
   void note_answer(std::size_t endpoint, const Result<Answer>& answer);
@@ -66,6 +68,7 @@ class SeriesMemory {
   std::filesystem::path series_, own_path_;
   record::RecordWriter own_;
   std::optional<std::int64_t> highest_signed_, next_slot_;
+  std::int64_t reserved_below_ = 0;
   Stage stage_ = Stage::BeforeLoad;
   std::map<std::size_t, Endpoint> endpoints_;
 };

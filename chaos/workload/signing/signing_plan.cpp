@@ -66,20 +66,6 @@ std::optional<PlanDefect> form_defect(const SigningPlan& plan, signature::Scheme
   return PlanDefect{"/signing/form/recovery_id_at", "write a JSON pointer such as /v"};
 }
 
-// The first request has a slot before anything shows that it reached the test signer. A signer that
-// stores its highest slot would refuse all of its real work after a very high one.
-std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system) {
-  const SigningPlan& plan = signing_plan(system);
-  const auto is_external = [](const experiment::PartPlan& part) {
-    return !part.is_started_by_run();
-  };
-  if (!plan.uses_slots() || plan.first_slot || std::ranges::none_of(system.parts, is_external))
-    return std::nullopt;
-  return PlanDefect{"/signing",
-                    "`first_slot` is missing. It is required for a signer that the run does not "
-                    "start: set it just above the highest slot that the test signer has signed"};
-}
-
 const experiment::PartPlan* member_at(const experiment::SystemPlan& plan, const std::string& url) {
   const experiment::PartPlan* part = experiment::part_at(plan, url);
   return part != nullptr && experiment::is_quorum_member(plan, part->name) ? part : nullptr;
@@ -228,7 +214,6 @@ std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan&
   if (auto defect = form_defect(*this, *named)) return defect;
   if (auto defect = real_messages ? message_plan_defect(*this) : std::nullopt) return defect;
   if (auto defect = signing_request_defect(*this)) return defect;
-  if (auto defect = first_slot_defect(system)) return defect;
   std::set<std::string> seen;
   for (const std::string& member : quorum.parts) {
     if (std::ranges::count(system.parts, member, &experiment::PartPlan::name) == 0)

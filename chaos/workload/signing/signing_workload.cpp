@@ -105,6 +105,7 @@ void SigningWorkload::before_requests(const std::function<void()>& go) {
 
 // Null if a fresh request may be sent.
 const char* SigningWorkload::why_kept_back(std::size_t endpoint) {
+  if (wrong_key_) return "a URL has signed with another key";
   if (!conflicts_) return nullptr;
   weigh_new_kill();
   weigh_stopping_members();
@@ -135,6 +136,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   if (!unsigned_since_) unsigned_since_ = sent;
   if (kept_back != nullptr)
     return loop_.post([kept_back, done = std::move(done)] { done(not_sent_error(kept_back)); });
+  if (series_ && request.slot) series_->reserve(*request.slot);
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
   ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
@@ -149,6 +151,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
                     if (is_signed) rounds_.note_signed(endpoint, sent);
                     if (is_signed) note_signature(sent);
                     if (is_signed) verify(request, *answer);
+                    if (is_signed) verify_endpoint(endpoint, request, *answer);
                     done(answer);
                   });
 }
@@ -177,6 +180,17 @@ void SigningWorkload::verify(const SigningRequest& request, const Answer& answer
     newest = std::max(newest.value_or(Instant{}), first.mapped());
   else if (extra_ != nullptr)
     outcomes_.violation = "the signer returned an invalid signature";
+}
+
+// An endpoint that did not sign before the load may be another signer, whose slots must not rise.
+void SigningWorkload::verify_endpoint(std::size_t endpoint, const SigningRequest& request,
+                                      const Answer& answer) {
+  if (!request.slot || verified_endpoints_.contains(endpoint)) return;
+  if (record::unflatten<SigningResult>(answer.result).signature.empty()) return;
+  if (const Status valid = check_test_key(answer_check(), request, answer))
+    verified_endpoints_.insert(endpoint);
+  else
+    wrong_key_ = "URL " + std::to_string(endpoint + 1) + " of `urls`: " + valid.error().message;
 }
 
 // The slots that the last fault may have lost are requested before the next one.

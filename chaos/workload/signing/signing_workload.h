@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,9 @@ class SigningWorkload : public Workload, private Client {
   Duration completion_limit() const override;
 
  protected:
+  [[nodiscard]] std::optional<std::int64_t> next_slot() const { return digests_.next_slot(); }
+  // Why no more may be requested: the first signature of an endpoint was not the test key's.
+  [[nodiscard]] const std::optional<std::string>& wrong_key() const { return wrong_key_; }
   [[nodiscard]] const SigningWorkloadSetup& setup() const { return setup_; }
   [[nodiscard]] const signature::VerifyingKey& test_key() const;
   [[nodiscard]] const AnswerCheck& answer_check() const;
@@ -98,6 +102,7 @@ class SigningWorkload : public Workload, private Client {
 
   void note_signature(Instant sent);
   void verify(const SigningRequest& request, const Answer& answer);
+  void verify_endpoint(std::size_t endpoint, const SigningRequest& request, const Answer& answer);
   void weigh_new_kill();
   void weigh_stopping_members();
   [[nodiscard]] const char* why_kept_back(std::size_t endpoint);
@@ -119,6 +124,8 @@ class SigningWorkload : public Workload, private Client {
   std::optional<Instant> unsigned_since_;  // the first request after the latest signature
   std::optional<Instant> ending_since_;
   std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
+  std::set<std::size_t> verified_endpoints_;
+  std::optional<std::string> wrong_key_;
   Outcomes outcomes_;
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),

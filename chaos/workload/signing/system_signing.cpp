@@ -25,6 +25,16 @@ namespace roulette::chaos::workload::signing {
 namespace {
 
 constexpr Duration kLookForKey = milliseconds(10);
+// A slot is requested before the key is verified, and a signer may refuse all lower ones for good.
+// Not 0, which Protocol Buffers leave out of a message.
+constexpr std::int64_t kLowestSlot = 1;
+
+// The first slot that this command has not used yet, so that its next run can go on from there.
+std::int64_t& unused_slot_of(const SigningPlan& plan) {
+  static std::map<std::string, std::int64_t> by_signer;
+  const std::string signer = plan.test_key + " " + experiment::client_in_words(plan.client);
+  return by_signer.try_emplace(signer, kLowestSlot).first->second;
+}
 
 class SystemSigning final : public SigningWorkload, public targets::FaultObserver {
  public:
@@ -52,6 +62,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   Status first_operation(ExtraOperations& extra, const targets::Say& say,
                          const std::function<bool()>& cancelled) override {
     Status first = SigningWorkload::first_operation(extra, say, cancelled);
+    if (first) note_used_slots();
     if (!first || !system_.plan().leader) return first;
     const Result<std::string> leader = targets::find_leader(system_.plan());
     if (!leader) return leader.error();
@@ -66,11 +77,12 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   }
   record::LineCheck history_check() const override { return signing_check(answer_check()); }
   std::optional<std::string> hopeless(bool /*rejecting*/) override {
-    return signer_->broken() ? std::optional(signer_->problem()) : std::nullopt;
+    return signer_->broken() ? std::optional(signer_->problem()) : wrong_key();
   }
   Status export_records(const targets::Say& /*say*/) override {
     if (const std::string problem = signer_->problem(); !problem.empty()) system_.trouble(problem);
     exported_ = true;
+    note_used_slots();
     const Status ended = taps_.end(loop_.now().us);
     return targets::both(ended, leave_series([this] { system_.renew_taps(); }));
   }
@@ -86,6 +98,9 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   }
 
  private:
+  void note_used_slots() const {
+    if (const auto slot = next_slot()) unused_slot_of(setup().plan) = *slot;
+  }
   Status read_test_key(const targets::Say& say) {
     // On a thread, because the loop renews the leases of the taps.
     auto read = std::async(std::launch::async, with_key_read, setup().plan, series_folder_);
@@ -119,7 +134,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   bool exported_ = false;
 };
 
-// The signer remembers ids, digests and slots, so none of them depends on the experiment's seed.
+// The signer remembers ids and digests, so neither depends on the experiment's seed.
 SigningWorkloadSetup setup_of(const WorkloadContext& context) {
   const experiment::Experiment& experiment = context.experiment;
   const SigningPlan& plan = signing_plan(*experiment.system);
@@ -127,10 +142,8 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context) {
   ByteArray<16> id{};
   for (std::uint8_t& byte : id) byte = static_cast<std::uint8_t>(random());
   const std::string run_id = to_hex(id);
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
   std::optional<std::int64_t> first_slot;
-  if (plan.uses_slots()) first_slot = plan.first_slot.value_or(now.count());
+  if (plan.uses_slots()) first_slot = plan.first_slot.value_or(unused_slot_of(plan));
   std::optional<signature::VerifyingKey> key;
   if (!plan.key_source) key = test_key_of(plan).value();
   return {plan,
