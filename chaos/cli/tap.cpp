@@ -11,6 +11,7 @@
 #include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap.h"
 #include "common/base/strings.h"
+#include "common/runtime/hang_up.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -31,6 +32,7 @@ Result<int> tap_serve_command(const TapOptions& options) {
   ::sigemptyset(&ends);
   ::sigaddset(&ends, SIGTERM);
   ::sigaddset(&ends, SIGINT);
+  if (!runtime::ignores_hang_up()) ::sigaddset(&ends, SIGHUP);
   ::sigprocmask(SIG_BLOCK, &ends, nullptr);
   std::signal(SIGPIPE, SIG_IGN);  // a warning that nobody reads must not cut connections
   const int stop = ::signalfd(-1, &ends, SFD_CLOEXEC);

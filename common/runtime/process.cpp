@@ -1,7 +1,7 @@
 // Start-up hygiene, termination signals and kernel entropy.
 //
-// Invariant: the signal handler uses async-signal-safe calls only. The handler's two words of
-// state are the process's only globals here, since a handler has no other way to find them.
+// Invariant: a signal handler uses async-signal-safe calls only. The handlers' state is global,
+// since a handler has no other way to find it.
 #include "common/runtime/process.h"
 
 #include <errno.h>
@@ -19,24 +19,47 @@
 #include <cstring>
 #include <ctime>
 #include <string>
+#include <utility>
 
 #include "common/base/assert.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/event_loop.h"
+#include "common/runtime/hang_up.h"
 
 namespace roulette::runtime {
 namespace {
 
 std::atomic<int> g_wake_fd{-1};
-std::atomic<bool> g_stop_requested{false};
+std::atomic<bool> g_stop_requested{false}, g_hung_up{false};
 static_assert(std::atomic<int>::is_always_lock_free && std::atomic<bool>::is_always_lock_free);
 
-extern "C" void on_termination_signal(int) {
-  if (g_stop_requested.exchange(true)) _exit(kForcedStopExitCode);
+void wake_for_termination() {
   const int saved = errno;
   const std::uint64_t one = 1;
   [[maybe_unused]] const ssize_t n = ::write(g_wake_fd.load(), &one, sizeof one);
   errno = saved;
+}
+
+bool is_ignored(int signal) {
+  struct sigaction action {};
+  return ::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+void set_handler(int signal, void (*handler)(int)) {
+  struct sigaction action {};
+  action.sa_handler = handler;
+  sigemptyset(&action.sa_mask);
+  action.sa_flags = SA_RESTART;
+  ROULETTE_ASSERT(::sigaction(signal, &action, nullptr) == 0);
+}
+
+extern "C" void on_termination_signal(int) {
+  if (g_stop_requested.exchange(true)) _exit(kForcedStopExitCode);
+  wake_for_termination();
+}
+
+extern "C" void on_hang_up(int) {
+  if (!ignores_hang_up() && !g_hung_up.exchange(true)) wake_for_termination();
 }
 
 Error system_error(const char* what) {
@@ -77,7 +100,19 @@ Result<Hygiene> harden_process(const HygieneOptions& options) {
   return hygiene;
 }
 
+// With a handler, because children would inherit an ignored signal.
+void catch_hang_up() {
+  for (const int signal : {SIGHUP, SIGPIPE}) {
+    if (!is_ignored(signal)) set_handler(signal, on_hang_up);
+  }
+}
+
+bool has_hung_up() { return g_hung_up; }
+
+bool ignores_hang_up() { return is_ignored(SIGHUP); }
+
 struct TerminationSignals::State {
+  bool called_back = false;
   int fd = -1;
   std::unique_ptr<ReadWatch> watch;
   std::function<void()> on_terminate;
@@ -91,17 +126,14 @@ TerminationSignals::TerminationSignals(EventLoop& loop, std::function<void()> on
   state_->on_terminate = std::move(on_terminate);
   state_->watch = std::make_unique<ReadWatch>(loop, state_->fd, [state = state_.get()] {
     std::uint64_t count = 0;
-    if (::read(state->fd, &count, sizeof count) == sizeof count) state->on_terminate();
+    if (::read(state->fd, &count, sizeof count) != sizeof count) return;
+    if (!std::exchange(state->called_back, true)) state->on_terminate();
   });
   g_stop_requested = false;
   g_wake_fd = state_->fd;
-  struct sigaction action {};
-  action.sa_handler = on_termination_signal;
-  sigemptyset(&action.sa_mask);
-  action.sa_flags = SA_RESTART;
-  for (const int signal : {SIGTERM, SIGINT}) {
-    ROULETTE_ASSERT(::sigaction(signal, &action, nullptr) == 0);
-  }
+  for (const int signal : {SIGTERM, SIGINT}) set_handler(signal, on_termination_signal);
+  catch_hang_up();
+  if (has_hung_up()) wake_for_termination();  // between two runs of a series
 }
 
 TerminationSignals::~TerminationSignals() {

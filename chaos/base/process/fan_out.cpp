@@ -23,6 +23,7 @@
 
 #include "common/runtime/clock.h"
 #include "common/runtime/descriptor.h"
+#include "common/runtime/hang_up.h"
 
 namespace roulette::chaos::inline base {
 namespace {
@@ -278,9 +279,10 @@ bool interrupted() {
     struct sigaction action {};
     action.sa_handler = note_interrupt;
     sigemptyset(&action.sa_mask);
+    runtime::catch_hang_up();
     return sigaction(SIGINT, &action, nullptr) == 0 && sigaction(SIGTERM, &action, nullptr) == 0;
   }();
-  return set && g_interrupted != 0;
+  return set && (g_interrupted != 0 || runtime::has_hung_up());
 }
 
 unsigned usable_cores() {

@@ -39,7 +39,7 @@ struct Isolated {
 [[nodiscard]] Result<Isolated> isolated(const std::function<std::string()>& work,
                                         double answer_within_s = 120);
 
-// True once SIGINT or SIGTERM came; the handlers are set by the first call and stay.
+// True after SIGINT, SIGTERM or a hang-up; the handlers are set by the first call and stay.
 [[nodiscard]] bool interrupted();
 [[nodiscard]] unsigned usable_cores();
 

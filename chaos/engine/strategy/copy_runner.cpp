@@ -14,6 +14,7 @@
 #include "common/base/json_text.h"
 #include "common/json/json.h"
 #include "common/runtime/clock.h"
+#include "common/runtime/hang_up.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -111,6 +112,7 @@ CopyRunner::CopyRunner(std::vector<SystemCopy> copies, std::shared_ptr<experimen
     : copies_(std::move(copies)), stack_(std::move(stack)) {
   g_copies_signalled = 0;
   handle_copies_signals(note_copies_signal);
+  runtime::catch_hang_up();
 }
 
 CopyRunner::~CopyRunner() {
@@ -124,7 +126,7 @@ bool CopyRunner::has_room() const {
 }
 
 bool CopyRunner::was_signalled() const {
-  return g_copies_signalled != 0;
+  return g_copies_signalled != 0 || runtime::has_hung_up();
 }
 
 void CopyRunner::start(const PlannedRun& planned, const RunOptions& options) {
