@@ -9,6 +9,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "chaos/base/process/own_files.h"
@@ -30,6 +31,13 @@ constexpr std::size_t kMaxAnswer = 4096;
 
 Error missing(const std::string& what) {
   return {ErrorKind::Preflight, what};
+}
+
+// Ends the name of a control socket. Each network namespace has loopback addresses of its own.
+std::string namespace_suffix() {
+  struct stat own {};
+  ::stat("/proc/thread-self/ns/net", &own);
+  return "@" + std::to_string(own.st_ino);
 }
 
 Result<RunningTap> status_of(const std::string& control) {
@@ -77,7 +85,7 @@ Result<std::string> tap_control(const std::string& listen) {
   if (!addresses) return addresses.error();
   const Result<std::string> folder = private_folder(kFolder);
   if (!folder) return folder.error();
-  return *folder + "/" + addresses->front().text();
+  return *folder + "/" + addresses->front().text() + namespace_suffix();
 }
 
 Result<runtime::Descriptor> connect_tap(const std::string& control) {
@@ -94,6 +102,7 @@ std::vector<RunningTap> running_taps() {
   if (!folder) return out;
   std::error_code error;
   for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {
+    if (!i->path().string().ends_with(namespace_suffix())) continue;
     if (Result<RunningTap> tap = status_of(i->path().string())) out.push_back(std::move(*tap));
   }
   return out;
@@ -133,15 +142,6 @@ Result<std::string> describe_tap(const std::string& listen, const std::string& t
   if (const Status fits = check_running_tap(*running, to); !fits) return fits.error();
   if (running->held) return missing("another run holds the tap at " + listen);
   return running->outdated ? line + "; it " + kOutdatedTap : line;
-}
-
-Status check_network_faults(const std::string& control) {
-  const Result<json> status = ask_tap(control, {{"do", "status"}});
-  if (!status) return status.error();
-  if (status->value("network_faults", false)) return {};
-  return Error{ErrorKind::Refused,
-               "it was started by an older version, which has no network faults: stop it with "
-               "`roulette tap stop` and start it again"};
 }
 
 Status stop_tap(const std::string& listen) {

@@ -1,8 +1,8 @@
 // The taps that stand on this machine: processes of their own, which outlive the runs that use
 // them.
 //
-// Invariant: a tap is known by where it listens; its control socket lies in a folder that only its
-// user can read. Ending one cuts off whoever talks through it, so nobody but its user does.
+// Invariant: a tap is known by its address and its network namespace. Its control socket is in a
+// folder that only its user can read. Ending a tap cuts off its clients, so only its user does.
 #pragma once
 
 #include <cstdint>
@@ -45,9 +45,6 @@ struct RunningTap {
 
 // What ensure_tap() would find, as a line for people, or why it would fail. Changes nothing.
 [[nodiscard]] Result<std::string> describe_tap(const std::string& listen, const std::string& to);
-
-// Refused for a tap of a version without network faults.
-[[nodiscard]] Status check_network_faults(const std::string& control);
 
 // Ends it and waits until it is gone.
 [[nodiscard]] Status stop_tap(const std::string& listen);

@@ -340,7 +340,6 @@ struct Tap::State final : TapGate {
                     {"protocol", kTapProtocol},
                     {"observes", true},
                     {"follows", true},
-                    {"network_faults", true},
                     {"outages", true},
                     {"listen", place.listen},
                     {"to", place.to},

@@ -103,7 +103,8 @@ class Targets(unittest.TestCase):
         # Another test may have the guard's port by now. A tap removes its control socket last.
         guard = re.match(r"(127\.0\.0\.1:\d+) ", self.copy.log("pause_guard"))
         sockets = f"{os.environ.get('XDG_RUNTIME_DIR', '/tmp')}/roulette-taps-{os.getuid()}"
-        self.assertNotIn(guard[1], os.listdir(sockets), "the guard tap is still running")
+        name = f"{guard[1]}@{os.stat('/proc/self/ns/net').st_ino}"
+        self.assertNotIn(name, os.listdir(sockets), "the guard tap is still running")
 
 
 if __name__ == "__main__":

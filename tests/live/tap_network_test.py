@@ -4,17 +4,15 @@ Invariant: every tap, server and run here is this test's own, on loopback.
 """
 import json
 import os
-import pathlib
 import select
 import socket
 import subprocess
 import threading
 import time
-from unittest import mock
 
 import hidden_bugs_test
 import tap_test
-from run_tool import PATIENCE, TOOL, kept_folder, main, records, wait_for
+from run_tool import PATIENCE, TOOL, main, records, wait_for
 from system_test import PYTHON
 
 PARTITION, OUTBOUND, INBOUND, DELAY, RESET, BLACK_HOLE = range(6)
@@ -207,28 +205,6 @@ class Runs(hidden_bugs_test.Service):
             self.assertTrue(is_silent(client))
             run.kill()
             self.assertEqual(client.recv(5), b"HTTP/")
-
-    def test_older_tap(self):
-        """The control socket answers as that of the previous release does."""
-        sockets = pathlib.Path(self.enterContext(kept_folder()))
-        self.enterContext(mock.patch.dict(os.environ, XDG_RUNTIME_DIR=str(sockets)))
-        folder = sockets / f"roulette-taps-{os.getuid()}"
-        folder.mkdir(0o700)
-        listen = f"127.0.0.1:{self.tap_port}"
-        control = self.enterContext(socket.create_server(f"{folder}/{listen}",
-                                                         family=socket.AF_UNIX))
-        status = {"told": "status", "protocol": 3, "listen": listen,
-                  "to": f"127.0.0.1:{self.rpc_port}"}
-
-        def answer():
-            while True:
-                with control.accept()[0] as asking:
-                    if asking.recv(4096):  # a tap also ignores a client that asks nothing
-                        asking.send(json.dumps(status).encode() + b"\n")
-        threading.Thread(target=answer, daemon=True).start()
-        done = self.tool("run", self.experiment("careful", self.fault("partition", 500)))
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("older version, which has no network faults", done.stderr)
 
 
 if __name__ == "__main__":

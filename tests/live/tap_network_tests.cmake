@@ -9,5 +9,3 @@ tool_test(NAME "a careful service passes a partition at a tap" TIMEOUT 200
   SLOW COMMAND tap_network_test.py Runs.test_partition_passes)
 tool_test(NAME "a partition at a tap heals when the tool is killed" TIMEOUT 200
   COMMAND tap_network_test.py Runs.test_tool_killed_during_a_cut)
-tool_test(NAME "a network fault at a tap of an older version is an error" TIMEOUT 120
-  COMMAND tap_network_test.py Runs.test_older_tap)

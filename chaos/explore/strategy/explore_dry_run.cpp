@@ -28,7 +28,6 @@ experiment::SystemPlan with_explored_needs(const experiment::Experiment& explore
   for (const ExploredKind* kind : explored_kinds(workload)) {
     if (!scope.allows(kind->name)) continue;
     const bool cuts = cuts_parts({scope, workload, topology, nothing_seen}, *kind);
-    out.cuts_taps = out.cuts_taps || std::ranges::count(kind->sites, Site::Cut) > 0;
     for (experiment::PartPlan& part : out.parts) {
       if (!topology.takes_signals(part.name)) continue;
       const bool has_own_cut = part.is_remote() && !topology.is_dependency(part.name);

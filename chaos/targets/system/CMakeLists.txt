@@ -1,5 +1,6 @@
 # A user's own system as the system under test. process/ has what the kinds of local process share.
-chaos_module(call_watch.cpp connect_redirect.cpp data_copy.cpp data_directory.cpp destination.cpp
+chaos_module(address_locks.cpp
+  call_watch.cpp connect_redirect.cpp data_copy.cpp data_directory.cpp destination.cpp
   leader.cpp left_parts.cpp off_loop.cpp part.cpp part_control.cpp part_deaths.cpp part_disk.cpp
   part_software.cpp part_victims.cpp places.cpp point_recorder.cpp readiness.cpp restart_calls.cpp
   sender.cpp software_record.cpp start_checks.cpp start_steps.cpp system_check.cpp system_points.cpp

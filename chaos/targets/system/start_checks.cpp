@@ -76,10 +76,8 @@ Status check_tap_place(const SystemPlan& plan, const TapPlan& tap) {
     if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
       return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};
   }
-  if (const auto usable = tap::describe_tap(tap.listen, tap.to); !usable) return usable.error();
-  const Result<std::string> control = tap::tap_control(tap.listen);
-  if (!plan.cuts_taps || !control || !tap::connect_tap(*control)) return {};
-  return tap::check_network_faults(*control);
+  const auto usable = tap::describe_tap(tap.listen, tap.to);
+  return usable ? Status{} : usable.error();
 }
 
 Status check_name(const std::string& host) {

@@ -12,6 +12,7 @@
 
 #include "chaos/base/http/carried_route.h"
 #include "chaos/record/ready_port.h"
+#include "chaos/targets/system/address_locks.h"
 #include "chaos/targets/system/left_parts.h"
 #include "chaos/targets/system/network/part_sockets.h"
 #include "common/base/json_text.h"
@@ -45,6 +46,7 @@ void SystemSubject::watch(VictimWatcher* victims, PointWatcher* points) {
 }
 
 Status SystemSubject::start(const Say& say) {
+  if (Status locked = lock_addresses(system_.plan); !locked) return locked;
   for (const std::string& line : left_parts()) say("left by a run that was killed: " + line);
   tool_ = executable_of(::getpid());
   if (Status open = system_.places.open(say, false); !open) return open;

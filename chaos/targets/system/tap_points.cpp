@@ -118,9 +118,6 @@ Status TapPoints::start_tap(const std::string& program, const experiment::TapPla
   if (!started) return started.error().with_context("tap " + tap.name);
   if (*started) started_.insert(tap.listen);
   used_.insert(tap.name);
-  if (const Status able = system_.plan.cuts_taps ? tap::check_network_faults(*control) : Status{};
-      !able)
-    return able.error().with_context("tap " + tap.name);
   auto held = tap::TapHolder::hold(system_.loop, tap.name, *control, hooks());
   if (!held) return held.error();
   taps_[tap.name] = std::move(held).value();
