@@ -18,6 +18,7 @@ namespace {
 
 constexpr Duration kTick = milliseconds(200);
 constexpr Duration kLookAtHealth = milliseconds(200);
+constexpr Duration kLookAtDisk = milliseconds(50);
 constexpr Duration kSequenceStep = milliseconds(20);
 constexpr Duration kFirstMetricsTimeout = seconds(10);
 constexpr Duration kLookAtRules = milliseconds(100);  // a lever stops a run within a second
@@ -82,6 +83,7 @@ Status Run::set_up(const MakeUnderTest& make) {
     signalled_ = true;
     interrupt({record::Stopper::Signal, "interrupted by a signal"});
   });
+  watch_disk();
   if (!e_.text.empty())
     if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
       return written.error();
@@ -118,7 +120,10 @@ Status Run::try_first_operation() {
 
 Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   if (const Status ready = set_up(make); !ready) return ready.error();
-  RunAlarms alarms(e_, *folder_, *subject_, *workload_, watcher_);
+  RunAlarms alarms(e_, *folder_, *subject_, *workload_, watcher_, [this](const std::string& alarm) {
+    look_at_disk();
+    if (!disk_was_full_) alarms_.push_back(alarm);
+  });
   if (const Status driven = drive(); !driven) {
     alarms.finish();
     return not_started(driven.error());
@@ -135,7 +140,6 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
   if (script_was_cut_short && !stopped_)
     interrupt({record::Stopper::Workload, health_.fatal_death});
   alarms.finish();
-  alarms_ = alarms.raised();
   finish(load_was_cut_short);
   Result<judge::Verdict> verdict = judge();
   if (!verdict) return verdict.error();
@@ -161,6 +165,27 @@ void Run::watch_health() {
     if (!stopped_) act_on_health();
   });
   health_look_->arm(folder_->loop().now() + kLookAtHealth);
+}
+
+void Run::watch_disk() {
+  disk_ = std::make_unique<DiskWatch>(folder_->path());
+  disk_look_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
+    disk_look_->arm(folder_->loop().now() + kLookAtDisk);
+    look_at_disk();
+  });
+  disk_look_->arm(folder_->loop().now());
+}
+
+// Whatever the system does on a full disk is not held against it. An earlier alarm or a broken
+// rule still counts.
+void Run::look_at_disk() {
+  const std::string& why = disk_->failure();
+  if (why.empty() || std::exchange(disk_was_full_, true)) return;
+  const bool had_failed =
+      !alarms_.empty() || (facts_.interrupted && !record::is_operators_stop(facts_.stopped_by));
+  if (facts_.interrupted && had_failed) facts_.problems.push_back(why);
+  if (!had_failed) facts_.interrupted = false;
+  interrupt({had_failed ? record::Stopper::Workload : record::Stopper::Machine, why});
 }
 
 void Run::report_deaths() {
@@ -199,6 +224,7 @@ void Run::phase(const std::string& name, record::PhaseEvent event) {
 
 // The first stop is the one that is recorded: a later signal must not hide a broken rule.
 void Run::interrupt(const record::Interruption& stop) {
+  look_at_disk();  // it may be the cause
   stopped_ = true;
   if (subject_) subject_->cancel_start();
   if (!facts_.interrupted) {
@@ -259,6 +285,7 @@ Error Run::not_started(const Error& error) {
 Error Run::abandoned(const Error& error, const std::string& context) {
   if (load_) load_->close();  // stopping the subject runs the loop, and nothing more may be sent
   health_look_->cancel();
+  look_at_disk();
   report_deaths();
   // It is the likely cause of the error.
   if (!health_.fatal_death.empty() && !facts_.interrupted) {

@@ -15,6 +15,7 @@
 
 #include "chaos/engine/fault_sequence.h"
 #include "chaos/engine/faults.h"
+#include "chaos/engine/folder/disk_watch.h"
 #include "chaos/engine/folder/run_folder.h"
 #include "chaos/engine/kpi_watch.h"
 #include "chaos/engine/load/faulty_client.h"
@@ -118,6 +119,8 @@ class Run {
   [[nodiscard]] Status set_up(const MakeUnderTest& make);
   void watch_rules();
   void watch_health();
+  void watch_disk();
+  void look_at_disk();
   void report_deaths();
   void act_on_health();
   [[nodiscard]] bool is_ended_by_death() const;
@@ -158,6 +161,7 @@ class Run {
   std::unique_ptr<evidence::govern::GovernedRun> governed_;  // where there is an actor
   // Destroyed in reverse: clients and faults before what they work on.
   std::unique_ptr<RunFolder> folder_;
+  std::unique_ptr<DiskWatch> disk_;
   std::unique_ptr<runtime::TerminationSignals> signals_;
   std::unique_ptr<targets::Subject> subject_;
   std::unique_ptr<workload::Workload> workload_;
@@ -166,20 +170,20 @@ class Run {
   std::unique_ptr<Load> load_;
   std::unique_ptr<FaultyClient> faulty_client_;  // where the file has a fault of the client
   std::unique_ptr<RunOperations> operations_;
-  std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_, health_look_;
+  std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_, health_look_, disk_look_;
   targets::Health health_;               // as last seen
   std::optional<Instant> load_ends_at_;  // after a death that keeps the run from passing
   StopRules stop_rules_;
   std::vector<experiment::KpiRule> kpi_rules_;
   std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started
   judge::RunFacts facts_;
-  std::vector<std::string> alarms_;
-  std::string journal_;  // the text of journal.json, if the run has one
+  std::vector<std::string> alarms_;  // raised while the disk had room
+  std::string journal_;              // the text of journal.json, if the run has one
   Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
   bool was_started_ = false;  // the subject, perhaps in vain
   bool began_load_ = false, disturbed_ = false, load_over_ = false;
-  bool stopped_ = false;
+  bool stopped_ = false, disk_was_full_ = false;
   bool signalled_ = false, emergency_stopped_ = false;
   targets::Say say_ = [this](const std::string& line) { watcher_.say(line); };
 };

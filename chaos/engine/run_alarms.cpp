@@ -17,11 +17,13 @@ constexpr std::int64_t kRestPerAlarmLook = 200;  // times as long as the look he
 }  // namespace
 
 RunAlarms::RunAlarms(const experiment::Experiment& experiment, RunFolder& folder,
-                     targets::Subject& subject, workload::Workload& workload, RunWatcher& watcher)
+                     targets::Subject& subject, workload::Workload& workload, RunWatcher& watcher,
+                     std::function<void(const std::string&)> on_alarm)
     : folder_(folder),
       subject_(subject),
       workload_(workload),
       watcher_(watcher),
+      on_alarm_(std::move(on_alarm)),
       timer_(folder.loop(), [this] { look(); }) {
   const std::filesystem::path run = folder.path();
   AlarmSource source = alarm_source(experiment, subject.victims());
@@ -48,7 +50,8 @@ void RunAlarms::look() {
 
 void RunAlarms::report(const std::string& kind, const std::string& text) {
   if (!reported_.insert(kind).second) return;
-  watcher_.alarm("ALARM " + raised_.emplace_back(kind + ": " + text));
+  on_alarm_(kind + ": " + text);
+  watcher_.alarm("ALARM " + kind + ": " + text);
   const std::filesystem::path file = std::filesystem::path(folder_.path()) / record::kAlarmLog;
   const Status made = runtime::create_folder_durably(file.parent_path());
   const auto log = made ? runtime::EventLog::open(file, {Role::Tool, 0}, {}) : made.error();

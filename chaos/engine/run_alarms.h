@@ -15,13 +15,12 @@ namespace roulette::chaos::engine {
 
 class RunAlarms {
  public:
-  // The subject and the workload have started.
+  // The subject and the workload have started. `on_alarm` gets "KIND: text".
   RunAlarms(const experiment::Experiment& experiment, RunFolder& folder, targets::Subject& subject,
-            workload::Workload& workload, RunWatcher& watcher);
+            workload::Workload& workload, RunWatcher& watcher,
+            std::function<void(const std::string&)> on_alarm);
   // Looks for the last time. Call it before the records are exported.
   void finish();
-  // "KIND: text", in the order in which they were raised.
-  [[nodiscard]] const std::vector<std::string>& raised() const { return raised_; }
 
  private:
   void look();
@@ -31,8 +30,8 @@ class RunAlarms {
   targets::Subject& subject_;
   workload::Workload& workload_;
   RunWatcher& watcher_;
-  std::set<std::string> reported_;  // kinds
-  std::vector<std::string> raised_;
+  std::function<void(const std::string&)> on_alarm_;
+  std::set<std::string> reported_;              // kinds
   std::optional<record::RecordWatch> records_;  // nothing: the workload reports a violation
   std::string violation_kind_;                  // of the alarm for that
   runtime::Timer timer_;

@@ -111,6 +111,8 @@ void Run::finish(bool load_was_cut_short) {
   // The subject now restores members that a fault left down, and no record shows when. A late
   // result would look as if it had been made without them.
   if (workload_->lifetime() == workload::Lifetime::Immediate) load_->close();
+  look_at_disk();
+  disk_->free_for_records();
   phase("settle");
   health_look_->cancel();
   faults_->undo_all();  // of a run that was stopped: the steps below would wait for them
@@ -158,10 +160,13 @@ Result<judge::Verdict> Run::judge() {
   facts_.unasked_exits = std::move(seen.unasked_exits);
   facts_.memory_mb = std::move(seen.memory_mb);
   facts_.unscheduled = faults_->unscheduled();
+  look_at_disk();
+  disk_->free_for_verdict();
   Result<judge::Verdict> verdict = written_verdict();
   // A folder that cannot be written or was taken away: not our error, and no verdict.
   if (!verdict) {
     std::string why = "there is no verdict: " + verdict.error().message;
+    if (facts_.interrupted) why += "; " + facts_.interruption;
     for (const std::string& problem : facts_.problems) why += "; " + problem;
     return Error{ErrorKind::Preflight, why};
   }

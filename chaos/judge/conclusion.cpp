@@ -77,6 +77,29 @@ void add_stated_claims(Assessment& assessed) {
   }
 }
 
+// A full disk ends processes and loses their records, which can look like any violation.
+void doubt_violations(Assessment& assessed) {
+  const auto move_all = [](std::vector<Finding>& from, std::vector<Finding>& to) {
+    to.insert(to.end(), from.begin(), from.end());
+    from.clear();
+  };
+  for (InvariantResult& result : assessed.verdict.invariants) {
+    if (result.status != InvariantStatus::Fail) continue;
+    result = {.id = result.id,
+              .checked = result.checked,
+              .violations = {},
+              .note = result.violations.front(),
+              .notes = {result.findings.front()}};
+  }
+  for (auto& [topic, found] : assessed.reasons) move_all(found.fail, found.inconclusive);
+  for (Claim& claim : assessed.stated) {
+    move_all(claim.violations, claim.doubts);
+    claim.violation_count = 0;
+  }
+  assessed.verdict.stories.clear();
+  assessed.outcome = "stopped by a failure of the test machine";
+}
+
 // One damaged record leaves many invariants open. Those that are not required come last, and only
 // with something new to say.
 void list_optional_doubts(const std::vector<Finding>& doubts, std::vector<Finding>& listed) {
@@ -139,6 +162,9 @@ void Assessment::state_former_limit(Claim claim) {
 
 void conclude(const CheckerList& list, Assessment& assessed) {
   Verdict& verdict = assessed.verdict;
+  const bool machine_failed =
+      assessed.facts.interrupted && assessed.facts.stopped_by == record::Stopper::Machine;
+  if (machine_failed) doubt_violations(assessed);
   verdict.claims = {topic_claim(assessed, Topic::Invariants)};
   add_invariant_claims(list, verdict);
   for (const Topic topic : {Topic::Ending, Topic::Schedule, Topic::Faults, Topic::Floors,
@@ -149,7 +175,10 @@ void conclude(const CheckerList& list, Assessment& assessed) {
       std::ranges::count(verdict.invariants, InvariantStatus::Pass, &InvariantResult::status) == 0;
   if (none_held && result_of(verdict.claims) == VerdictKind::Pass)
     verdict.claims.front().doubts.emplace_back("nothing-checked");
-  set_result(verdict, listed_reasons(list, verdict));
+  Reasons listed = listed_reasons(list, verdict);
+  const auto is_stop = [](const Finding& doubt) { return doubt.code == "interrupted"; };
+  if (machine_failed) std::ranges::stable_partition(listed.inconclusive, is_stop);
+  set_result(verdict, std::move(listed));
 }
 
 }  // namespace roulette::chaos::judge

@@ -7,7 +7,7 @@
 namespace roulette::chaos::record {
 namespace {
 
-constexpr std::array kStopperNames{"rule", "workload", "signal", "lever", "approval"};
+constexpr std::array kStopperNames{"rule", "workload", "signal", "lever", "approval", "machine"};
 
 }  // namespace
 

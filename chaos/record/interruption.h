@@ -14,8 +14,9 @@ enum class Stopper : std::uint8_t {
   Signal,
   Lever,
   Approval,  // its time window or its minutes ended
+  Machine,   // its disk was full before any violation was seen
 };
-// "rule", "workload", "signal", "lever", "approval"
+// "rule", "workload", "signal", "lever", "approval", "machine"
 [[nodiscard]] const char* stopper_name(Stopper stopper);
 [[nodiscard]] std::optional<Stopper> stopper_named(std::string_view name);
 // Such a stop says nothing about the system under test.

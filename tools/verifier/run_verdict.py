@@ -92,6 +92,10 @@ def check_identity(archive, report, run):
 
 def check_run(archive, report, verdict):
     report.own_system = "terms" in archive.json("environment.json")
+    if archive.json("journal.json").get("stopped_by") == "machine":
+        if verdict["verdict"] != "inconclusive":
+            report.find("verdict.json: %s, but the test machine failed" % verdict["verdict"])
+        return report.unchecked.append("the records, because the test machine failed")
     if report.own_system:
         return check_own_system(archive, report, verdict)
     run = Run(archive, report.rules)
