@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iostream>
 #include <map>
+#include <new>
 #include <optional>
 #include <string>
 #include <vector>
@@ -153,6 +154,10 @@ int main(int argc, char** argv) {
   roulette::chaos::filter_terminal_output();
   try {
     return roulette::chaos::checked_exit_code(roulette::chaos::cli::dispatch(argc, argv));
+  } catch (const std::bad_alloc&) {
+    std::cerr << "error: out of memory: give the command more (see `ulimit -v`), or a smaller input"
+              << std::endl;
+    return roulette::chaos::kExitInconclusive;
   } catch (const std::exception& error) {
     std::cerr << "internal error: " << error.what() << std::endl;
     return roulette::chaos::kExitInternal;

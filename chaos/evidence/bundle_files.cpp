@@ -12,6 +12,7 @@
 #include "chaos/base/attestation/run_identity.h"
 #include "chaos/base/files/file_writer.h"
 #include "chaos/base/files/record_file.h"
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/limits.h"
@@ -164,6 +165,10 @@ bool RunFiles::is_document(std::string_view name) {
          name == kCeremoniesFile || name == "explore.json";
 }
 
+bool RunFiles::has_too_many_values(std::string_view name, std::string_view text) {
+  return name.ends_with(".json") && json_size(text).values > kMaxDocumentValues;
+}
+
 Result<RunFiles> RunFiles::read(const std::string& run_dir) {
   const fs::path folder = fs::path(run_dir).lexically_normal();
   std::vector<std::string> names(kTopFiles.begin(), kTopFiles.end());
@@ -175,6 +180,8 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
     if (!experiment::is_desktop_file(file) && is_record(std::string(kStateFolder) + file))
       names.push_back(std::string(kStateFolder) + file);
   }
+  if (names.size() > kMaxMembers)
+    return Error{ErrorKind::Preflight, run_dir + ": " + kTooManyMembers};
   std::size_t longest = kLongestView;
   for (const std::string& file : names) longest = std::max(longest, file.size());
   RunFiles files(bundle_folder(run_dir, longest), {});
@@ -191,20 +198,34 @@ Result<RunFiles> RunFiles::read(const std::string& run_dir) {
 Status RunFiles::add_from(const fs::path& folder, const std::string& name) {
   const fs::path path = folder / name;
   if (is_record(name)) versions_[path] = file_version(path);
-  if (std::error_code unused; fs::is_other(fs::status(files::stored_path(path), unused)))
-    return Error{ErrorKind::Preflight, path.string() + ": not a regular file"};
+  const auto refusal = [&path](const char* why) {
+    return Error{ErrorKind::Preflight, path.string() + why};
+  };
+  std::error_code absent;  // reading reports that
+  if (fs::is_other(fs::status(files::stored_path(path), absent)))
+    return refusal(": not a regular file");
+  const std::uint64_t stored = fs::file_size(files::stored_path(path), absent);
+  const std::uint64_t least_size = absent ? 0 : stored;
   if (!is_document(name)) {
+    if (least_size > kMaxMemberBytes)
+      return refusal(" exceeds 8 GiB. Divide the test into shorter runs");
     Result<LargeFile> file = hashed_file(content_of(path));
     if (!file) return file.error();
     add_large(name, std::move(*file));
     return {};
   }
   std::string& document = files_[name] = "";
-  Status done = files::read_record(path, [&](std::string_view piece) {
-    if (document.size() <= kMaxDocumentBytes) document += piece;
-  });
-  if (document.size() <= kMaxDocumentBytes) return done;
-  return Error{ErrorKind::Preflight, path.string() + ": larger than 256 MiB"};
+  std::uint64_t room = kMaxDocumentBytes;
+  for (const auto& [other, text] : files_) room -= std::min<std::uint64_t>(room, text.size());
+  bool fits = least_size <= room;
+  const auto take = [&](std::string_view piece) {
+    fits = fits && document.size() + piece.size() <= room;
+    if (fits) document += piece;
+  };
+  if (fits) document.reserve(least_size);
+  Status done = fits ? files::read_record(path, take) : Status();
+  if (!fits) return refusal(": with it, the files that are read whole are larger than 256 MiB");
+  return has_too_many_values(name, document) ? refusal(kTooManyValues) : done;
 }
 
 Status RunFiles::check_unchanged() const {

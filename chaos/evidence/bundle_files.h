@@ -59,6 +59,8 @@ class RunFiles {
   [[nodiscard]] static bool is_made_later(std::string_view name);
   // Those that are parsed as a whole, and so are held in memory.
   [[nodiscard]] static bool is_document(std::string_view name);
+  // Of a document: whether parsing it would take too much memory.
+  [[nodiscard]] static bool has_too_many_values(std::string_view name, std::string_view text);
 
   [[nodiscard]] const std::string& run() const { return run_; }
   [[nodiscard]] bool has(const std::string& name) const {

@@ -17,8 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Error beyond_limit(const char* limit) {
-  return Error{ErrorKind::Preflight, std::string("not verified: ") + limit};
+Error beyond_limit(const std::string& limit) {
+  return Error{ErrorKind::Preflight, "not verified: " + limit};
 }
 
 bool is_compressed_bundle(const fs::path& file, std::string_view start) {
@@ -94,7 +94,7 @@ Status UnpackedRecords::add(const UstarEntry& entry, const files::Producer& cont
                  entry.name + ": all files of a bundle must be in one folder, " + files_.run()};
   const std::string name = entry.name.substr(folder.size());
   if (!entry.link.empty()) return add_link(name, entry.link.substr(folder.size()));
-  if (RunFiles::is_document(name)) return add_document(name, content);
+  if (RunFiles::is_document(name)) return add_document(name, entry.size, content);
   const bool read_later = RunFiles::is_record(name) || name.starts_with("state/") ||
                           name.starts_with(kRunBundlesFolder);
   Result<LargeFile> file = read_later ? stored_file(place_of(name), content) : hashed_file(content);
@@ -104,14 +104,14 @@ Status UnpackedRecords::add(const UstarEntry& entry, const files::Producer& cont
   return {};
 }
 
-Status UnpackedRecords::add_document(const std::string& name, const files::Producer& content) {
-  std::string text;
-  Status read = content([&](std::string_view piece) {
-    document_bytes_ += piece.size();
-    if (document_bytes_ <= kMaxDocumentBytes) text += piece;
-  });
-  if (!read) return read;
+Status UnpackedRecords::add_document(const std::string& name, std::uint64_t size,
+                                     const files::Producer& content) {
+  document_bytes_ += size;
   if (document_bytes_ > kMaxDocumentBytes) return beyond_limit(kDocumentsTooLarge);
+  std::string text;
+  text.reserve(size);
+  if (Status read = content([&](std::string_view piece) { text += piece; }); !read) return read;
+  if (RunFiles::has_too_many_values(name, text)) return beyond_limit(name + kTooManyValues);
   files_.add(name, std::move(text));
   if (!RunFiles::is_record(name)) return {};
   return files::write_scratch_file(place_of(name), files_.content(name));

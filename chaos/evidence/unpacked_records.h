@@ -43,7 +43,7 @@ class UnpackedRecords {
   static Result<UnpackedRecords> unpack(const ReadSome& read,
                                         const std::function<std::uint64_t()>& stored_size);
   Status add(const UstarEntry& entry, const files::Producer& content);
-  Status add_document(const std::string& name, const files::Producer& content);
+  Status add_document(const std::string& name, std::uint64_t size, const files::Producer& content);
   Status add_link(const std::string& name, const std::string& target);
   [[nodiscard]] std::filesystem::path place_of(const std::string& name) const;
 

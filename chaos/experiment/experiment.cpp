@@ -2,8 +2,6 @@
 #include "chaos/experiment/experiment.h"
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
@@ -203,14 +201,8 @@ Result<Experiment> read_experiment(const YamlDocument& read, const std::string& 
 }
 
 Result<Experiment> load_experiment(const std::string& path, const Variables& variables) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file)
-    return Error{ErrorKind::Usage, path + ": cannot be read: no such file, or not readable"};
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (!file.good() && !file.eof())
-    return Error{ErrorKind::Usage, path + ": the file could not be read"};
-  return parse_experiment(text.str(), path, variables);
+  const Result<std::string> text = read_input_file(path);
+  return text ? parse_experiment(*text, path, variables) : text.error();
 }
 
 }  // namespace roulette::chaos::experiment

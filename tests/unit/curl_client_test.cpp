@@ -2,6 +2,7 @@
 #include "chaos/base/http/curl_client.h"
 
 #include <cstdlib>
+#include <list>
 #include <thread>
 
 #include <poll.h>
@@ -148,6 +149,26 @@ TEST_CASE("libcurl: a response beyond the limit is an error that names the limit
   CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 5})) == "12345");
   CHECK(body_or_error(curl_fetch({.url = server.url(), .max_response_bytes = 4})) ==
         "the response exceeds 4 bytes");
+}
+
+TEST_CASE("libcurl: responses that stall below their limit are limited together") {
+  const auto stall = [](std::size_t) {
+    return Canned{"HTTP/1.1 200 OK\r\nContent-Length: 16000000\r\n\r\n" +
+                  std::string(std::size_t{14} << 20U, ' ')};
+  };
+  std::list<ScriptedServer> stalling;
+  const ScriptedServer healthy(numbered);
+  runtime::EventLoop loop;
+  CurlClient client(loop);
+  std::vector<std::string> ended;
+  for (int i = 0; i < 5; ++i) {
+    client.call({.url = stalling.emplace_back(stall).url(), .timeout = seconds(600)},
+                [&](const auto& response) { ended.push_back(body_or_error(response)); });
+  }
+  REQUIRE(loop.run_until([&] { return !ended.empty(); }, seconds(120)));
+  CHECK(client.dropped() == "the unfinished responses together exceed 67108864 bytes");
+  CHECK(ended == std::vector{client.dropped()});
+  CHECK(body_or_error(client.call_and_wait({.url = healthy.url()})) == "0");
 }
 
 TEST_CASE("libcurl: hundreds of calls at a time each get their own response") {

@@ -20,6 +20,7 @@
 #include "chaos/base/http/carried_route.h"
 #include "chaos/base/signature/certificates.h"
 #include "chaos/base/signature/containers.h"
+#include "chaos/base/text/shallow_json.h"
 #include "common/base/freed_by.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
@@ -36,7 +37,32 @@ constexpr std::size_t kEventsAtOnce = 256;
 constexpr std::size_t kPemSearchBytes = 16 * 1024;
 constexpr unsigned kReusesPlainHttp2 = 0x080500;  // libcurl 8.5.0
 
+// What one client has of the responses that are still arriving.
+struct Intake {
+  std::size_t held_bytes = 0;
+  std::string dropped;
+};
+
 struct Transfer {
+  // False, which ends the transfer.
+  bool drop(const std::string& why) {
+    failure = why;
+    if (intake->dropped.empty()) intake->dropped = why;
+    std::string().swap(response.body);
+    release();
+    return false;
+  }
+  void release() { intake->held_bytes -= std::exchange(held_bytes, 0); }
+  bool hold(std::size_t bytes) {
+    held_bytes += bytes;
+    intake->held_bytes += bytes;
+    return intake->held_bytes <= kMaxCurlHeldBytes ||
+           drop("the unfinished responses together exceed " + std::to_string(kMaxCurlHeldBytes) +
+                " bytes");
+  }
+
+  Intake* intake = nullptr;
+  std::size_t held_bytes = 0;
   CurlRequest request;
   CurlClient::Callback done;
   std::optional<runtime::Timer> deadline;
@@ -67,9 +93,10 @@ std::size_t take_header(char* data, std::size_t, std::size_t size, void* pointer
   Transfer& transfer = transfer_of(pointer);
   transfer.header_bytes += size;
   if (transfer.header_bytes > kMaxHeaderBytes) {
-    transfer.failure = "the response header exceeds " + std::to_string(kMaxHeaderBytes) + " bytes";
+    transfer.drop("the response header exceeds " + std::to_string(kMaxHeaderBytes) + " bytes");
     return 0;
   }
+  if (!transfer.hold(size + sizeof(runtime::HttpFields::value_type))) return 0;
   std::string_view line(data, size);
   while (line.ends_with('\n') || line.ends_with('\r')) line.remove_suffix(1);
   if (line.empty()) {
@@ -92,9 +119,10 @@ std::size_t take_body(char* data, std::size_t, std::size_t size, void* pointer) 
   }
   const std::size_t limit = transfer.request.max_response_bytes;
   if (transfer.response.body.size() + size > limit) {
-    transfer.failure = "the response exceeds " + std::to_string(limit) + " bytes";
+    transfer.drop("the response exceeds " + std::to_string(limit) + " bytes");
     return 0;
   }
+  if (!transfer.hold(size)) return 0;
   transfer.response.body.append(data, size);
   return size;
 }
@@ -278,6 +306,13 @@ Error network_error(const Transfer& transfer, const std::string& what) {
   return transfer.sent ? Error{ErrorKind::Network, what} : not_sent_error(what);
 }
 
+// Whatever its content type, because the callers try to parse every body.
+bool has_too_many_values(std::string_view body) {
+  const std::size_t first = body.find_first_not_of(" \t\r\n\xef\xbb\xbf");  // or a byte order mark
+  return first != std::string_view::npos && (body[first] == '[' || body[first] == '{') &&
+         json_size(body).values > kMaxCurlJsonValues;
+}
+
 Result<HttpResponse> outcome_of(Transfer& transfer, CURLcode code) {
   if (code != CURLE_OK) return network_error(transfer, failure_of(transfer, code));
   long status = 0;
@@ -286,6 +321,10 @@ Result<HttpResponse> outcome_of(Transfer& transfer, CURLcode code) {
   if (status < 200 || !transfer.header_complete)
     return network_error(transfer, "the connection closed before a final response");
   HttpResponse& response = transfer.response;
+  if (has_too_many_values(response.body)) {
+    transfer.drop("the response exceeds " + std::to_string(kMaxCurlJsonValues) + " JSON values");
+    return network_error(transfer, transfer.failure);
+  }
   response.status = static_cast<int>(status);
   response.content_type = runtime::find_field(response.headers, "content-type");
   return std::move(response);
@@ -395,6 +434,7 @@ struct CurlClient::State : std::enable_shared_from_this<CurlClient::State> {
   void finish(CURL* easy, Result<HttpResponse> result) {
     curl_multi_remove_handle(multi, easy);
     report(std::move(transfers.at(easy)->done), std::move(result));
+    transfers.at(easy)->release();
     transfers.erase(easy);
   }
 
@@ -435,6 +475,7 @@ struct CurlClient::State : std::enable_shared_from_this<CurlClient::State> {
   std::optional<runtime::ReadWatch> watch;  // empty: one of the two above is missing
   std::map<int, bool> is_idle;              // of every open connection
   std::map<CURL*, std::unique_ptr<Transfer>> transfers;
+  Intake intake;
 };
 
 CurlClient::CurlClient(runtime::EventLoop& loop) : state_(std::make_shared<State>(loop)) {}
@@ -443,6 +484,7 @@ CurlClient::~CurlClient() = default;
 void CurlClient::call(CurlRequest request, Callback done) {
   auto transfer = std::make_unique<Transfer>();
   transfer->request = std::move(request);
+  transfer->intake = &state_->intake;
   if (const std::string refusal = state_->start(*transfer); !refusal.empty())
     return state_->report(std::move(done), network_error(*transfer, refusal));
   transfer->done = std::move(done);
@@ -458,6 +500,10 @@ Result<HttpResponse> CurlClient::call_and_wait(CurlRequest request) {
   while (!state_->loop.run_until([&result] { return result.has_value(); }, timeout + seconds(1)))
     continue;
   return std::move(result).value_or(Error{});
+}
+
+const std::string& CurlClient::dropped() const {
+  return state_->intake.dropped;
 }
 
 bool CurlClient::not_sent(const Error& error) {

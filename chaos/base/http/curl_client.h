@@ -26,6 +26,8 @@ namespace roulette::chaos::inline base {
 
 inline constexpr std::size_t kMaxCurlCalls = 2048;  // in flight, for each client
 inline constexpr std::size_t kMaxCurlResponseBytes = 16 * 1024 * 1024;
+inline constexpr std::size_t kMaxCurlHeldBytes = 64 * 1024 * 1024;  // of a client's open responses
+inline constexpr std::size_t kMaxCurlJsonValues = 1'000'000;        // in one response
 
 struct CurlRequest {
   std::string method = "GET";
@@ -57,6 +59,9 @@ class CurlClient {
   void call(CurlRequest request, Callback done);
   // The same, but runs the loop until the response or the timeout. Not from a handler of the loop.
   [[nodiscard]] Result<runtime::HttpResponse> call_and_wait(CurlRequest request);
+
+  // Why the client first dropped a response that was beyond a limit; empty if it never did.
+  [[nodiscard]] const std::string& dropped() const;
 
   // No byte of the request left. After any other error the server may have acted on it.
   [[nodiscard]] static bool not_sent(const Error& error);

@@ -13,7 +13,13 @@ namespace roulette::chaos::inline base {
 
 inline constexpr std::size_t kMaxJsonDepth = 64;
 
-[[nodiscard]] inline bool is_nested_too_deeply(std::string_view json_text) {
+// Of a text that need not be valid. A parsed value takes up to 130 bytes, however short its text.
+struct JsonSize {
+  std::size_t depth = 0, values = 1;  // an empty array or object counts twice
+};
+
+[[nodiscard]] inline JsonSize json_size(std::string_view json_text) {
+  JsonSize out;
   std::size_t depth = 0;
   bool in_string = false;
   for (std::size_t i = 0; i < json_text.size(); ++i) {
@@ -22,9 +28,14 @@ inline constexpr std::size_t kMaxJsonDepth = 64;
     if (c == '"') in_string = !in_string;
     if (in_string) continue;
     if ((c == ']' || c == '}') && depth > 0) --depth;
-    if ((c == '[' || c == '{') && ++depth > kMaxJsonDepth) return true;
+    if ((c == '[' || c == '{') && ++depth > out.depth) out.depth = depth;
+    if (c == '[' || c == '{' || c == ',') ++out.values;
   }
-  return false;
+  return out;
+}
+
+[[nodiscard]] inline bool is_nested_too_deeply(std::string_view json_text) {
+  return json_size(json_text).depth > kMaxJsonDepth;
 }
 
 // A discarded value if the text is not JSON or has more than kMaxJsonDepth levels.

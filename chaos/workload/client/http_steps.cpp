@@ -102,6 +102,8 @@ class HttpSteps final : public ServiceClient {
     return found == progress_.end() || why_not_again(found->second).empty();
   }
   void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) override;
+  std::string problem() const override;
+  bool broken() const override { return !problem().empty(); }
   std::string quote(const std::string& text) override { return quoted_line(text, secrets({}, {})); }
 
  private:
@@ -168,6 +170,14 @@ HttpSteps::Secrets HttpSteps::secrets(Secrets sent, const RequestValues& values)
       sent.insert(sent.end(), {found->second, percent_encoded(found->second)});
   }
   return sent;
+}
+
+// A dropped response may have shown a violation, and its absence would count as an outage.
+std::string HttpSteps::problem() const {
+  const std::string& why = (operations_.dropped().empty() ? states_ : operations_).dropped();
+  if (why.empty()) return "";
+  return "the run dropped a response, because " + why +
+         ": make the service send smaller responses (docs/reference/limits.md)";
 }
 
 std::string HttpSteps::why_not_again(const Progress& progress) const {

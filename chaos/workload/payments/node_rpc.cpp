@@ -12,7 +12,7 @@ namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr Duration kCallLimit = seconds(30);
-constexpr std::size_t kMaxNodeResponseBytes = 64 * 1024 * 1024;  // a block is 8 MB in hex
+constexpr std::size_t kMaxNodeResponseBytes = 32 * 1024 * 1024;  // a block is 8 MB in hex
 
 // bitcoin-cli also sends a space at the end of the line as part of the password.
 std::string wrong_password(const std::vector<std::string>& secrets) {
