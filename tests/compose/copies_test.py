@@ -10,8 +10,10 @@ class Copies(stack.StackTest):
         self.variables["VARIANT"] = "careful"
         self.start_own_project("shop")
         before = {name: one["State"]["Pid"] for name, one in stack.containers().items()}
-        self.add_keys(chain={"hold_blocks_s": 3},
-                      explore={"skip": stack.SLOW_KINDS + stack.CHAIN_KINDS + ["lose-answer"]})
+        skipped = stack.SLOW_KINDS + stack.CHAIN_KINDS + ["lose-answer"]
+        (self.folder / "compose.override.yaml").write_text(json.dumps({
+            "volumes": {"db": {"name": "real-orders"}},
+            "x-roulette": {"chain": {"hold_blocks_s": 3}, "explore": {"skip": skipped}}}))
         explored = self.explore(0, "--copies", "2", "--minutes", "25")
         self.assertEqual({run["copy"] for run in explored["runs"]}, {1, 2})
         self.assertEqual({name: one["State"]["Pid"] for name, one in stack.containers().items()},
@@ -20,8 +22,9 @@ class Copies(stack.StackTest):
                                       "postgres", "-c", "SELECT count(*) FROM payouts"), "0\n")
 
     def test_copies_that_would_share_a_volume_are_refused(self):
-        (self.folder / "compose.override.yaml").write_text(
-            json.dumps({"volumes": {"db": {"name": "real-orders"}}}))
+        (self.folder / "compose.override.yaml").write_text(json.dumps({
+            "volumes": {"db": {"name": "real-orders"}},
+            "x-roulette": {"compose": {"share": ["db"]}}}))
         self.call(64, "explore", "compose.yaml", "--copies", "2")
         self.assertEqual(list(stack.containers()), [])
         self.assertEqual(stack.output("podman", "volume", "ls", "--quiet").split(), ["real-orders"])

@@ -17,6 +17,8 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "live"))
 from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, wait_for  # noqa: E402
 
 ENGINE = os.environ.get("ROULETTE_TEST_ENGINE", "")
+IMAGE = "localhost/base:1"
+IDLE = "trap 'exit 0' TERM; while :; do sleep 1 & wait; done"
 # With these left out, an exploration has only kills and lost answers.
 SLOW_KINDS = ["SIGSTOP", "rolling-restart", "lose-request", "delay", "overtake", "error-answer",
               "partition", "connection-reset", "duplicate", "late-retry"]
@@ -37,11 +39,22 @@ def containers():
     return {one["Name"]: one for one in listed}
 
 
+def running():
+    return output("podman", "ps", "--format={{.Names}}").split()
+
+
+def start_other_container(*words):
+    """One of the user's, called `theirs`."""
+    output("podman", "create", "--name=theirs", *words)
+    output("podman", "start", "theirs")
+
+
 def is_stopped(pid):
     return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "T"
 
 
 def remove_everything():
+    subprocess.run([TOOL, "clean", "--yes", "--runs", "/nonexistent"], capture_output=True)
     output("podman", "rm", "--all", "--force", "--time=0")
     output("podman", "volume", "prune", "--force")
     output("podman", "network", "prune", "--force")
@@ -85,9 +98,13 @@ class StackTest(unittest.TestCase):
     def explore(self, code, *flags):
         return json.loads(self.call(code, "explore", "compose.yaml", "--json", *flags))
 
-    def check_nothing_is_left(self):
+    def check_nothing_is_left(self, volumes=()):
+        """Except these volumes of the user's."""
         self.assertEqual(list(containers()), [])
-        self.assertEqual(output("podman", "volume", "ls", "--quiet"), "")
+        self.assertCountEqual(output("podman", "volume", "ls", "--quiet").split(), volumes)
+        self.assertNotIn("roulette", output("nft", "list", "tables"))
+        self.assertEqual([*pathlib.Path("/dev/shm").glob("roulette-*"),
+                          *pathlib.Path(os.environ["XDG_STATE_HOME"]).glob("*/projects/*")], [])
         self.assertEqual(output("podman", "network", "ls", "--quiet").split(), ["podman"])
 
     def start_own_project(self, name):

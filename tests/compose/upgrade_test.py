@@ -16,9 +16,8 @@ MEMBERS = ["signer-1", "signer-2", "signer-3"]
 SIGNER = ("cat /proc/1/stat >>/data/starts; "
           "exec python3 -B /app/toy_signer.py --data /data/$$(cat /build || echo old) "
           "--hosts signer-1 signer-2 signer-3 --ports 7000 7000 7000 --member 1")
-IDLE = "trap 'exit 0' TERM; while :; do sleep 1 & wait; done"
 SERVICES = {"signer-1": {"entrypoint": ["sh", "-c", SIGNER], "volumes": ["/data"]},
-            "idle": {"image": OLD, "command": ["sh", "-c", IDLE], "deploy": {"replicas": 2}}}
+            "idle": {"image": OLD, "command": ["sh", "-c", stack.IDLE], "deploy": {"replicas": 2}}}
 LOAD = {"workload": {"rate_per_s": 4, "duration_s": 120, "undisturbed_s": 1}, "sequence": {}}
 UPGRADE = {"target": {"part": "signer-1"}, "do": "upgrade"}
 REJOINS = {"probe": "member-rejoins", "member": "signer-1"}

@@ -2,6 +2,7 @@
 
 Invariant: PATH has no other Compose, and the engine's socket is this test's.
 """
+import hashlib
 import http.server
 import json
 import os
@@ -16,7 +17,7 @@ import unittest
 from run_tool import PATIENCE, TOOL, fresh_runs, main
 
 LABEL = "com.docker.compose.project"
-# `up` kills the tool, or fails.
+# `build` kills the tool, or fails.
 COMPOSE = f"""#!{sys.executable} -S
 import os, sys
 if "--help" in sys.argv:
@@ -79,12 +80,12 @@ class ComposeProject(unittest.TestCase):
         threading.Thread(target=self.engine.serve_forever, args=(0.01,)).start()
         self.addCleanup(self.engine.shutdown)
 
-    def call(self, code, *words, model=MODEL):
+    def call(self, code, *words, model=MODEL, **variables):
         (self.folder / "model.json").write_text(json.dumps(model))
         done = subprocess.run(
             [TOOL, *words], cwd=self.folder, text=True, capture_output=True, timeout=30 * PATIENCE,
-            env=dict(os.environ, PATH=str(self.folder), DOCKER_HOST=f"unix://{self.socket}",
-                     XDG_STATE_HOME=str(self.folder / "state")))
+            env={**os.environ, "PATH": str(self.folder), "DOCKER_HOST": f"unix://{self.socket}",
+                 "XDG_STATE_HOME": str(self.folder / "state"), **variables})
         self.assertEqual(done.returncode, code, done.stderr)
         return done
 
@@ -116,6 +117,20 @@ class ComposeProject(unittest.TestCase):
         self.assertIn("shop-db-1", self.call(2, "explore", "compose.yaml", model=shared).stderr)
         self.assertFalse((self.folder / "started").exists())
         self.assertEqual(self.engine.deleted, [])
+
+    def test_the_engine_is_that_of_the_docker_context(self):
+        for name, host in (("ours", f"unix://{self.socket}"), ("remote", "ssh://build")):
+            folder = self.folder / "contexts/meta" / hashlib.sha256(name.encode()).hexdigest()
+            folder.mkdir(parents=True)
+            (folder / "meta.json").write_text(json.dumps({"Endpoints": {"docker": {"Host": host}}}))
+        (self.folder / "config.json").write_text('{"currentContext": "remote"}')
+        for variables, said in (({"DOCKER_HOST": ""}, "the Docker context remote is set"),
+                                ({"DOCKER_HOST": "", "DOCKER_CONTEXT": "gone"}, "gone is not in"),
+                                ({"DOCKER_HOST": "", "DOCKER_CONTEXT": "ours"}, "no such image"),
+                                ({"DOCKER_CONTEXT": "remote"}, "no such image")):
+            done = self.call(2, "run", "compose.yaml", **{
+                "DOCKER_CONFIG": str(self.folder), "DOCKER_CONTEXT": "", **variables})
+            self.assertIn(said, " ".join(done.stderr.split()))
 
     def test_a_file_that_is_too_large_for_an_approval_to_bind_is_refused(self):
         with open(self.folder / "compose.yaml", "a") as file:

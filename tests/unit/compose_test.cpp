@@ -109,14 +109,12 @@ TEST_CASE("a container is read alike from Podman and from Docker") {
   CHECK(published_by({podman}).at(18080) == "api:8080");
 
   const ContainerFacts docker = inspected_with(R"({
-    "Config": {"StopSignal": "SIGQUIT", "StopTimeout": 60, "Healthcheck": {"Test": ["NONE"]},
-               "Volumes": {"/var/lib/data": {}}},
-    "HostConfig": {"NetworkMode": "container:557c", "Tmpfs": {"/var/lib/data": "", "/run": ""}}})");
+    "Config": {"StopSignal": "SIGQUIT", "StopTimeout": 60, "Healthcheck": {"Test": ["NONE"]}},
+    "HostConfig": {"NetworkMode": "container:557c"}})");
   CHECK(docker.stop_signal == SIGQUIT);
   CHECK(docker.stop_limit == seconds(60));
   CHECK(docker.health_check.empty());
   CHECK_FALSE(docker.has_own_network);
-  CHECK(docker.data_in_memory == std::vector<std::string>{"/var/lib/data"});
   CHECK(inspected_with(R"({"Config": {"StopSignal": null}})").stop_signal == SIGTERM);
   CHECK_FALSE(read_container_facts(json::parse(R"({"Id": 1})")).ok());
 }
@@ -133,11 +131,26 @@ TEST_CASE("a stack of the tool's own shares no port, name or network with the de
   CHECK(api.at("networks").at("back").at("aliases") == json::array({"shop-api"}));
   CHECK(api.at("depends_on").empty());
   CHECK(model.at("networks").at("back").at("name").text() == "own_back");
-  CHECK(why_not_copied(model, "own").empty());
+  CHECK(why_not_copied(model, {}).empty());
   CHECK(published_in(json::parse(kResolvedModel)).at(18080) == "api:8080");
 
-  const json on_host = json::parse(R"({"services": {"api": {"network_mode": "host"}}})");
-  CHECK_FALSE(private_model(on_host, "own", {}).ok());
+  for (const char* way_out : {R"({"services": {"a": {"network_mode": "host"}}})",
+                              R"({"services": {"a": {"network_mode": "slirp4netns"}}})",
+                              R"({"services": {"a": {"use_api_socket": true}}})",
+                              R"({"services": {}, "networks": {"lan": {"driver": "macvlan"}}})"})
+    CHECK_FALSE(private_model(json::parse(way_out), "own", {}).ok());
+}
+
+TEST_CASE("no restart policy starts a stopped test project, and no log server gets its output") {
+  const json services = own_model_with(R"({"services": {
+    "api": {"restart": "always", "logging": {"driver": "gelf"}}, "miner": {"restart": "on-failure"},
+    "db": {"deploy": {"restart_policy": {"condition": "any"}}}}})")
+                            .at("services");
+  CHECK(services.at("api").at("restart").text() == "unless-stopped");
+  CHECK_FALSE(services.at("api").contains("logging"));
+  CHECK(services.at("db").at("restart").text() == "unless-stopped");
+  CHECK(services.at("db").at("deploy").empty());
+  CHECK(services.at("miner").at("restart").text() == "on-failure");
 }
 
 TEST_CASE("a build moves no tag of the developer's") {
@@ -149,30 +162,23 @@ TEST_CASE("a build moves no tag of the developer's") {
   CHECK_FALSE(services.at("api").at("build").contains("tags"));
   CHECK(services.at("miner").at("image").text() == built_image("own", "api"));
   CHECK(services.at("db").at("image").text() == "reg:5000/shop:old");
+  CHECK(services.at("api").at("labels").at(kImageLabel).text() == "reg:5000/shop");
 }
 
-TEST_CASE("shared data is not copied, and not used while another container writes it") {
-  const json developers = json::parse(R"([{"Names": ["/shop-db-1"], "Labels": {},
-    "Mounts": [{"Name": "orders", "RW": true}, {"Source": "/src", "RW": true}]}])");
-  CHECK(conflict_with(developers, own_model_with("{}"), "own", "/shop").empty());
-  for (const char* change :
-       {R"({"volumes": {"db": {"name": "orders"}}})",
-        R"({"volumes": {"db": {"name": "orders", "external": true}}})",
-        R"({"services": {"db": {"volumes": [{"type": "bind", "source": "/src"}]}}})"}) {
-    CAPTURE(change);
-    CHECK_FALSE(conflict_with(developers, own_model_with(change), "own", "/shop").empty());
-    CHECK_FALSE(why_not_copied(own_model_with(change), "own").empty());
-  }
-  const json on_device =
-      own_model_with(R"({"volumes": {"db": {"driver_opts": {"device": "/d"}}}})");
-  CHECK(shared_resources(on_device, "own").volumes == std::set<std::string>{"own_db"});
+TEST_CASE("an external network is joined only if `share` names it, and not beside a namesake") {
+  const char* external = R"({"networks": {"back": {"external": true}}})";
+  const json namesake = json::parse(R"({"Labels": {"com.docker.compose.service": "db"},
+    "NetworkSettings": {"Networks": {"company": {}}}})");
+  const json apart = own_model_with(external);
+  CHECK(apart.at("networks").at("back").at("name").text() == "own_back");
+  CHECK(has_guarded_network(apart));
+  CHECK(network_of_namesake(namesake, apart).empty());
+  CHECK(why_not_copied(apart, {}).empty());
 
-  const json outside = own_model_with(R"({"networks": {"back": {"external": true}}})");
-  const json namesake = json::parse(R"([{"Labels": {"com.docker.compose.service": "db"},
-    "NetworkSettings": {"Networks": {"company": {}}}}])");
-  CHECK_FALSE(conflict_with(namesake, outside, "own", "/shop").empty());
-  CHECK(conflict_with(developers, outside, "own", "/shop").empty());
-  CHECK_FALSE(why_not_copied(outside, "own").empty());
+  const json joined = own_model_with(external, R"({"file": "f", "share": ["company"]})");
+  CHECK_FALSE(has_guarded_network(joined));
+  CHECK(network_of_namesake(namesake, joined) == "company");
+  CHECK_FALSE(why_not_copied(joined, {}).empty());
 }
 
 TEST_CASE("each service that keeps running becomes a part, and none is disposable") {
@@ -215,6 +221,10 @@ TEST_CASE("a file is refused if it could reach another stack, or hit a container
   CHECK(refused_line_of("compose: {file: f, project: shop}\n" + api) == 1);
   CHECK(refused_line_of("compose: {project: shop, engine: \"tcp://a:1\"}\n" + api) == 1);
   CHECK(refused_line_of(api) == 1);
+  CHECK(refused_line_of("compose: {file: f, allow: [\"[::2]/64:1\", \"a:2\"]}\n" + api) == 0);
+  for (const std::string entry : {"a", "a:0", "a:65536", "a/8:1", "a b:1"})
+    CHECK(refused_line_of("compose: {file: f, allow: [\"" + entry + "\"]}\n" + api) == 1);
+  CHECK(refused_line_of("compose: {project: shop, share: [db]}\n" + api) == 1);
   CHECK(refused_line_of(own + "parts: {a: {service: api}, b: {service: api}}\n") == 2);
   CHECK(refused_line_of(own + api +
                         "taps: {a: {beside: api, to: \"x:1\"}, b: {beside: api, to: \"y:1\"}}\n") ==

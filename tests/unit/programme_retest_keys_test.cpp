@@ -62,7 +62,7 @@ constexpr KeysOfRule kPinnedRules[] = {
      "parts.*.pods parts.*.pods.replaceable parts.*.pods.own_grace_period leader.url leader.urls "
      "leader.headers leader.probes.*.http"},
     {KeyRule::Unclear,
-     "compose.profiles compose.restart_clients kubernetes.replaceable "
+     "compose.profiles compose.restart_clients compose.share compose.allow kubernetes.replaceable "
      "kubernetes.agent.runtime_socket leader.command leader.field leader.names "
      "leader.probes leader.probes.*.status leader.probes.*.body leader.probes.*.contains "
      "payment.status.timeout_ms cluster.keys cluster.snapshot_interval cluster.sites "

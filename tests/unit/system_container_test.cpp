@@ -73,6 +73,8 @@ class Engine {
   std::atomic<bool> says_id = true;    // the one that stands in the process's group
   std::atomic<bool> restarts = false;  // its policy; this engine never follows it
   std::atomic<bool> removes = false;   // --rm
+  enum class Data : std::uint8_t { None, Tmpfs, TmpfsVolume, DiskVolume };
+  std::atomic<Data> data = Data::None;
 
  private:
   void start() {
@@ -85,9 +87,11 @@ class Engine {
   std::string state() {
     if (pid_ > 0 && ::waitpid(pid_, nullptr, WNOHANG) == pid_) pid_ = 0;
     const int pid = says_pid >= 0 ? says_pid.load() : pid_;
+    const json volume{{"Type", "volume"}, {"Name", "pages"}, {"Destination", "/data"}};
     return json{{"Id", says_id ? group_of(::getpid()) : std::string(64, 'f')},
                 {"Image", "sha256:" + std::string(64, 'a')},
-                {"Config", {{"Image", "books:1"}}},
+                {"Config", {{"Image", "books:1"}, {"Volumes", {{"/data", json::object()}}}}},
+                {"Mounts", data > Data::Tmpfs ? json::array({volume}) : json()},
                 {"State",
                  {{"Status", pid_ > 0 ? "running" : "exited"},
                   {"Restarting", false},
@@ -96,6 +100,7 @@ class Engine {
                   {"StartedAt", "start " + std::to_string(starts_)}}},
                 {"HostConfig",
                  {{"AutoRemove", removes.load()},
+                  {"Tmpfs", {{data == Data::Tmpfs ? "/data" : "/run", ""}}},
                   {"RestartPolicy", {{"Name", restarts ? "always" : "no"}}}}}}
         .dump();
   }
@@ -115,6 +120,9 @@ class Engine {
       std::snprintf(size, sizeof size, "%zx", body.size());
       out = std::string("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n") + size + "\r\n" +
             body + "\r\n0\r\n\r\n";
+    } else if (what == "GET /volumes/pages") {
+      const json options = data == Data::TmpfsVolume ? json{{"type", "tmpfs"}} : json();
+      out = "HTTP/1.1 200 OK\r\n\r\n" + json{{"Options", options}}.dump();
     } else if (what == "POST /containers/books/start") {
       if (pid_ == 0) start();
       out = "HTTP/1.1 204 No Content\r\n\r\n";
@@ -227,6 +235,15 @@ TEST_CASE("a container with --rm is refused at the start, and again at the kill"
       start_all(database.loop, {&database.part}, kContainerTimeout, [] { return false; }).ok());
   CHECK(database.part.local_process().value().same_as(before));
   CHECK_FALSE(chaos::HeldProcess::hold(before.pid).value().stopped());
+}
+
+TEST_CASE("a container is not killed if that would empty a tmpfs with its data") {
+  using enum Engine::Data;
+  Database database;
+  database.engine.data = GENERATE(Tmpfs, TmpfsVolume, DiskVolume);
+  const Status safe = database.part.check_signals();
+  REQUIRE(safe.ok() == (database.engine.data == DiskVolume));
+  if (!safe) CHECK_THAT(safe.error().message, Catch::Contains("in a tmpfs at /data"));
 }
 
 TEST_CASE("commands that remove a container, or are only its client, are recognised") {

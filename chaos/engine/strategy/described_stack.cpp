@@ -143,7 +143,7 @@ std::string why_no_trial(const Experiment& trial, const experiment::Stack& stack
     return "its requests use up numbers that the runs need";
   if (governed) return "under governance, only an approved run may use the system";
   if (options.stack_use == experiment::StackUse::Check && !stack.is_private())
-    return "a dry run sends none to a stack whose data outlasts it";
+    return "a dry run sends none to a stack that can change anything outside itself";
   return "";
 }
 

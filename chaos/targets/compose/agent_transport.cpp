@@ -4,13 +4,18 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "chaos/base/files/temporary_path.h"
+#include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/shell_word.h"
+#include "chaos/targets/compose/compose_model.h"
 #include "chaos/targets/compose/compose_program.h"
-#include "chaos/targets/system/process/restarter.h"
+#include "chaos/targets/compose/inside/project_guard.h"
 #include "common/base/json_text.h"
 #include "common/runtime/durable_file.h"
 
@@ -19,14 +24,29 @@ namespace {
 
 constexpr char kAgentPlace[] = "the engine's machine";
 constexpr char kAgentProject[] = "roulette-agent";
+constexpr char kAgentMounts[] = "/roulette";
+
+// 0 if that process is not visible here.
+pid_t listener_of_socket(const std::string& path) {
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
+  const runtime::Descriptor client(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (::connect(client.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0)
+    ::getsockopt(client.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size);
+  return peer.pid;
+}
 
 // Not if the engine runs in a virtual machine, or this tool in a container.
-bool sees_processes(const EngineApi& engine, const Containers& containers) {
-  return std::ranges::any_of(containers, [&engine](const ContainerFacts& one) {
-    const Result<Kept> kept =
-        one.runs() ? engine_container(one.id, engine.socket())->look() : Kept{};
-    return kept && kept->process;
-  });
+bool shares_machine(const EngineApi& engine, const EngineFacts& facts) {
+  utsname machine{};
+  ::uname(&machine);
+  const std::filesystem::path its = proc_folder(listener_of_socket(engine.socket()));
+  std::error_code error;
+  return (facts.machine.empty() || facts.machine == machine.nodename) &&
+         std::filesystem::equivalent(its / "ns/net", "/proc/self/ns/net", error) &&
+         std::filesystem::equivalent(its / "root" += kBootFolder, kBootFolder, error);
 }
 
 // The launch script then finds this very program, and copies nothing.
@@ -43,25 +63,43 @@ Result<std::unique_ptr<agent::Link>> open_beside_us(runtime::EventLoop& loop,
   return agent::Link::open(loop, {kAgentPlace, shell, false});
 }
 
-Result<std::string> image_with_shell(const EngineApi& engine, const Containers& containers) {
-  for (const ContainerFacts& one : containers) {
-    if (engine.ask("HEAD", "/containers/" + one.id + "/archive?path=/bin/sh")) return one.image_id;
+// It has the engine's socket at the same path. Without a log, the engine does not store what the
+// agent carries.
+json agent_container_model(const std::string& image, const std::string& socket,
+                           const AgentContainer& container) {
+  json mounts = json::array({json{{"type", "bind"}, {"source", socket}, {"target", socket}}});
+  for (const auto& [path, is_writable] : container.mounts) {
+    mounts.push_back(json{{"type", "bind"},
+                          {"source", escaped_dollars(path)},
+                          {"target", kAgentMounts + escaped_dollars(path)},
+                          {"read_only", !is_writable}});
   }
-  return Error{ErrorKind::Preflight,
-               "the agent needs an image with /bin/sh, and the stack has none: set "
-               "`compose.agent_image`, such as busybox, or run as root"};
+  const json service{{"image", image},
+                     {"entrypoint", json::array({"/bin/sh", "-c"})},
+                     {"environment", {{kMountsVariable, kAgentMounts}}},
+                     {"user", "0:0"},
+                     {"privileged", true},
+                     {"pid", "host"},
+                     {"cgroup", "host"},
+                     {"network_mode", "host"},
+                     {"userns_mode", "host"},
+                     {"volumes", mounts},
+                     {"healthcheck", {{"disable", true}}},
+                     {"logging", {{"driver", "none"}}}};
+  return {{"services", {{"agent", service}}}};
 }
 
 Result<std::unique_ptr<agent::Link>> open_in_container(runtime::EventLoop& loop,
                                                        const EngineApi& engine,
-                                                       const std::string& image) {
+                                                       const std::string& image,
+                                                       const AgentContainer& container) {
   const Result<ComposeProgram> program = ComposeProgram::find(engine.socket());
   if (!program) return program.error().with_context("without root, the agent needs Compose");
   // Compose reads it once, before the agent starts.
   const auto folder = files::make_temporary_folder("roulette-compose-");
   if (!folder) return folder.error();
   const std::string file = (*folder)->path() / "compose.json";
-  const std::string model = json_line(agent_container_model(image, engine.socket()));
+  const std::string model = json_line(agent_container_model(image, engine.socket(), container));
   if (const Status written = runtime::write_file_durably(file, as_bytes(model)); !written)
     return written.error();
   const auto shell = [&](const std::string& script) {
@@ -77,37 +115,31 @@ Result<std::unique_ptr<agent::Link>> open_in_container(runtime::EventLoop& loop,
 
 }  // namespace
 
-// Without a log, the engine does not store what the agent carries.
-json agent_container_model(const std::string& image, const std::string& socket) {
-  const json mount{{"type", "bind"}, {"source", socket}, {"target", socket}};
-  const json service{{"image", image},
-                     {"entrypoint", json::array({"/bin/sh", "-c"})},
-                     {"user", "0:0"},
-                     {"privileged", true},
-                     {"pid", "host"},
-                     {"cgroup", "host"},
-                     {"network_mode", "host"},
-                     {"userns_mode", "host"},
-                     {"volumes", json::array({mount})},
-                     {"healthcheck", {{"disable", true}}},
-                     {"logging", {{"driver", "none"}}}};
-  return {{"services", {{"agent", service}}}};
+AgentContainer agent_container_for(const std::string& image, const Containers& containers) {
+  AgentContainer out{image, {}};
+  for (const ContainerFacts& one : containers) out.images.push_back(one.image_id);
+  return out;
 }
 
-Result<std::unique_ptr<agent::Link>> open_agent(runtime::EventLoop& loop, const ComposePlan& plan,
-                                                const EngineApi& engine,
-                                                const Containers& containers) {
-  if (!plan.agent_image.empty()) return open_in_container(loop, engine, plan.agent_image);
+Result<std::unique_ptr<agent::Link>> open_agent(runtime::EventLoop& loop, const EngineApi& engine,
+                                                const AgentContainer& container) {
+  if (!container.image.empty()) return open_in_container(loop, engine, container.image, container);
   const Result<EngineFacts> facts = engine.facts();
   if (!facts) return facts.error();
   const bool is_root = ::geteuid() == 0;
-  if (is_root && !facts->is_rootless && sees_processes(engine, containers))
+  if (is_root && !facts->is_rootless && shares_machine(engine, *facts))
     return open_beside_us(loop, {});
   // The bridges of rootless Podman are in a network namespace of their own.
   if (!is_root && facts->is_rootless && facts->is_podman && program_on_path("podman"))
     return open_beside_us(loop, {"podman", "unshare", "--rootless-netns"});
-  const Result<std::string> image = image_with_shell(engine, containers);
-  return image ? open_in_container(loop, engine, *image) : image.error();
+  Result<std::unique_ptr<agent::Link>> link =
+      Error{ErrorKind::Preflight, "the stack has no image: set `compose.agent_image`"};
+  std::set<std::string> tried;
+  for (const std::string& image : container.images) {
+    if (!link && tried.insert(image).second)
+      link = open_in_container(loop, engine, image, container);
+  }
+  return link;
 }
 
 }  // namespace roulette::chaos::targets::compose

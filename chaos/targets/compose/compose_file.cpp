@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "chaos/base/text/words.h"
-#include "chaos/targets/compose/compose_plan.h"
+#include "chaos/targets/compose/compose_model.h"
 #include "chaos/targets/compose/compose_program.h"
 
 namespace roulette::chaos::targets::compose {
@@ -12,17 +12,6 @@ namespace {
 
 constexpr char kExperimentKey[] = "x-roulette";
 constexpr char kNoEngine[] = "/dev/null";  // the file is only read
-
-void unescape_dollars(json& value) {
-  if (value.is_structured()) {
-    for (json& inner : value) unescape_dollars(inner);
-  } else if (value.is_string()) {
-    std::string text = value.text();
-    for (std::size_t at = 0; (at = text.find("$$", at)) != std::string::npos; ++at)
-      text.erase(at, 1);
-    value = text;
-  }
-}
 
 }  // namespace
 

@@ -9,11 +9,13 @@
 #include "chaos/base/http/carried_route.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/targets/compose/compose.schema.json.h"
+#include "chaos/targets/compose/docker_context.h"
 #include "chaos/targets/compose/limits.h"
 #include "chaos/targets/compose/service.schema.json.h"
 #include "chaos/targets/system/destination.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/strings.h"
+#include "common/base/whole_number.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 
@@ -118,6 +120,8 @@ std::vector<std::string> ComposePlan::destinations() const {
     out.push_back(file + (bytes ? " has SHA-256 " + short_digest({bytes->begin(), bytes->end()})
                                 : " is missing"));
   }
+  if (!shared.empty()) out.push_back("it shares " + joined(shared, ", "));
+  if (!allowed.empty()) out.push_back("it may connect to " + joined(allowed, ", "));
   return out;
 }
 
@@ -130,6 +134,8 @@ ComposePlan read_compose(const json& value) {
   read_key(value, "profiles", out.profiles);
   read_key(value, "without", out.without);
   read_key(value, "ignore", out.ignored);
+  read_key(value, "share", out.shared);
+  read_key(value, "allow", out.allowed);
   read_key(value, "publish", out.publish);
   out.restart_clients = value.value("restart_clients", out.is_own());
   read_key(value, "up_within_s", out.up_within_s);
@@ -153,11 +159,16 @@ std::optional<PlanDefect> compose_keys_defect(const ComposePlan& plan) {
                       "attach to one that runs"};
   if (!plan.engine.empty() && !plan.engine.starts_with('/'))
     return PlanDefect{"/engine", kOnlyLocalEngines};
-  if (plan.is_own() || (plan.profiles.empty() && plan.without.empty() && !plan.publish))
+  for (const std::string& entry : plan.allowed) {
+    if (!read_whole_number<std::uint16_t>(entry.substr(entry.rfind(':') + 1), 1))
+      return PlanDefect{"/allow", entry + ": write a port from 1 to 65535"};
+  }
+  if (plan.is_own() || (plan.profiles.empty() && plan.without.empty() && plan.shared.empty() &&
+                        plan.allowed.empty() && !plan.publish))
     return std::nullopt;
   return PlanDefect{"",
-                    "`profiles`, `without` and `publish` apply only to a stack that the tool "
-                    "starts: remove them, or `project`"};
+                    "`profiles`, `without`, `share`, `allow` and `publish` apply only to a stack "
+                    "that the tool starts: remove them, or `project`"};
 }
 
 const ServicePlan* service_of(const experiment::PartPlan& part) {
@@ -166,10 +177,12 @@ const ServicePlan* service_of(const experiment::PartPlan& part) {
 
 Result<std::string> engine_of(const ComposePlan& plan) {
   if (!plan.engine.empty()) return plan.engine;
-  if (const auto host = runtime::environment_value("DOCKER_HOST")) {
-    const std::string socket = engine_socket({{"engine", *host}});
+  const Result<DockerEndpoint> chosen = current_docker_endpoint();
+  if (!chosen) return chosen.error();
+  if (!chosen->url.empty()) {
+    const std::string socket = engine_socket({{"engine", chosen->url}});
     if (socket.starts_with('/')) return socket;
-    return Error{ErrorKind::Preflight, std::string("DOCKER_HOST is set, but ") + kOnlyLocalEngines};
+    return Error{ErrorKind::Preflight, chosen->origin + " is set, but " + kOnlyLocalEngines};
   }
   std::vector<std::string> usual{kDefaultEngine};
   if (const auto own = runtime::environment_folder("XDG_RUNTIME_DIR"))

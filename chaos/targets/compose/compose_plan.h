@@ -19,6 +19,7 @@ struct ComposePlan final : experiment::PlacePlan {
   std::string project;             // it runs, and is never started or removed
   std::string engine;              // empty: see engine_of()
   std::vector<std::string> profiles, without, ignored;
+  std::vector<std::string> shared, allowed;  // what a project of its own may use outside itself
   bool publish = false, restart_clients = false;
   std::uint32_t up_within_s = 600;
   std::string agent_image;
@@ -44,7 +45,7 @@ struct ServicePlan {
 // Null for a part of another kind.
 [[nodiscard]] const ServicePlan* service_of(const experiment::PartPlan& part);
 
-// The path of the engine's socket: the plan's, that of DOCKER_HOST, or the first usual one that
+// The path of the engine's socket: the plan's, the Docker CLI's, or the first usual one that
 // exists.
 [[nodiscard]] Result<std::string> engine_of(const ComposePlan& plan);
 

@@ -56,23 +56,12 @@ void read_networks(const json& inspected, ContainerFacts& out) {
   }
 }
 
-void read_data_in_memory(const json& inspected, ContainerFacts& out) {
-  const json& volumes = member_or_null(inspected.at("Config"), "Volumes");
-  for (const auto& [path, options] : member_or_null(inspected.at("HostConfig"), "Tmpfs").items()) {
-    if (volumes.contains(path)) out.data_in_memory.push_back(path);
-  }
-  for (const json& mount : member_or_null(inspected, "Mounts")) {
-    const std::string path = string_member(mount, "Destination");
-    if (string_member(mount, "Type") == "tmpfs" && volumes.contains(path))
-      out.data_in_memory.push_back(path);
-  }
-}
-
 // "db:service_healthy:false,migrate:service_completed_successfully:false"
 void read_labels(const json& labels, ContainerFacts& out) {
   out.project = string_member(labels, kProjectLabel);
   out.service = string_member(labels, kServiceLabel);
   out.replaces = string_member(labels, kReplacesLabel);
+  out.image_in_file = labels.contains(kImageLabel) ? labels.at(kImageLabel).text() : out.image;
   out.is_one_off = string_member(labels, "com.docker.compose.oneoff") == "True";
   const auto number = read_whole_number<std::uint32_t>(
       string_member(labels, "com.docker.compose.container-number"), 1);
@@ -130,7 +119,6 @@ Result<ContainerFacts> read_container_facts(const json& inspected) try {
   read_labels(member_or_null(config, "Labels"), out);
   read_health_check(config, out);
   read_networks(inspected, out);
-  read_data_in_memory(inspected, out);
   return out;
 } catch (const json::exception& error) {
   return Error{

@@ -19,12 +19,14 @@ namespace roulette::chaos::targets::compose {
 inline constexpr char kProjectLabel[] = "com.docker.compose.project";
 inline constexpr char kServiceLabel[] = "com.docker.compose.service";
 inline constexpr char kReplacesLabel[] = "quorum-roulette.replaces";
+inline constexpr char kImageLabel[] = "quorum-roulette.image";
 
 struct ContainerFacts {
   std::string id, name, project, service;
   std::uint32_t number = 1;  // among the replicas of its service
   std::string image, image_id;
-  std::string replaces;  // of a replacement (replacement.h): the name of the original
+  std::string image_in_file;  // `image`, or what the file calls one that a test project has built
+  std::string replaces;       // of a replacement (replacement.h): the name of the original
 
   std::string status;  // "running", "exited", ...
   std::int64_t pid = 0, exit_code = 0;
@@ -39,8 +41,7 @@ struct ContainerFacts {
   Duration health_limit = seconds(30);
   bool is_healthy = false;  // as the engine has last found it
   int stop_signal = 0;
-  std::optional<Duration> stop_limit;       // its `stop_grace_period`
-  std::vector<std::string> data_in_memory;  // volumes of its image that are a tmpfs
+  std::optional<Duration> stop_limit;  // its `stop_grace_period`
 
   [[nodiscard]] bool runs() const { return status == "running"; }
   [[nodiscard]] bool has_completed() const;

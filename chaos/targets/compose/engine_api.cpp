@@ -78,6 +78,7 @@ Result<EngineFacts> EngineApi::facts() const {
   const Result<json> info = version ? ask("GET", "/info") : version;
   if (!info) return info.error();
   EngineFacts out;
+  out.machine = string_member(*info, "Name");
   for (const json& component : member_or_null(*version, "Components"))
     out.is_podman = out.is_podman || string_member(component, "Name") == "Podman Engine";
   for (const json& option : member_or_null(*info, "SecurityOptions"))
@@ -90,6 +91,14 @@ Result<EngineFacts> EngineApi::facts() const {
 Result<ContainerFacts> EngineApi::container(const std::string& id) const {
   const Result<json> inspected = ask("GET", "/containers/" + id + "/json");
   return inspected ? take_inspected(*inspected) : inspected.error();
+}
+
+Result<json> EngineApi::volume(const std::string& name) const {
+  const Result<runtime::HttpResponse> response = send("GET", "/volumes/" + name);
+  if (!response) return response.error();
+  if (response->status == kHttpNotFound) return json();
+  if (response->status / 100 != 2) return engine_refusal("for the volume " + name, *response);
+  return json::parse(response->body, nullptr, false);
 }
 
 Result<std::string> EngineApi::image_id(const std::string& image) const {

@@ -16,6 +16,7 @@ namespace roulette::chaos::targets::compose {
 struct EngineFacts {
   bool is_podman = false, is_rootless = false;
   std::string version;  // "Podman 4.3.1"
+  std::string machine;  // its host name
 };
 
 class EngineApi {
@@ -36,6 +37,8 @@ class EngineApi {
 
   [[nodiscard]] Result<EngineFacts> facts() const;
   [[nodiscard]] Result<ContainerFacts> container(const std::string& id) const;
+  // The response to GET /volumes/NAME; null if there is no such volume.
+  [[nodiscard]] Result<json> volume(const std::string& name) const;
   // Of an image that it has. Nothing is pulled.
   [[nodiscard]] Result<std::string> image_id(const std::string& image) const;
   // Also those that have ended, but none of `compose run`. By service and number.

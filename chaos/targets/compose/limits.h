@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "common/base/time.h"
 
@@ -18,5 +19,14 @@ inline constexpr Duration kStartHoldLimit = seconds(10);
 inline constexpr Duration kClientStopLimit = seconds(5);
 // The same for a container without a `stop_grace_period` whose image is replaced.
 inline constexpr Duration kUsualStopLimit = seconds(5);
+// The same when a test project is stopped.
+inline constexpr int kProjectStopLimitS = 3;
+
+// Of all that is copied for one test project.
+inline constexpr std::uintmax_t kMostCopiedBytes = 10ULL << 30U;
+inline constexpr std::uintmax_t kLeastCopiedFileBytes = 4096;  // each file counts as this large
+inline constexpr Duration kDataCopyLimit = seconds(3600);
+// Of the blocked connections of one kind. All others are blocked too.
+inline constexpr std::size_t kMostNamedConnections = 128;
 
 }  // namespace roulette::chaos::targets::compose

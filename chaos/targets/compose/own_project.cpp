@@ -1,240 +1,293 @@
-// See own_project.h. A project's folder has its lock, its note, its model and Compose's log.
+// See own_project.h.
 #include "chaos/targets/compose/own_project.h"
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
 #include <utility>
 
-#include "chaos/base/process/own_files.h"
 #include "chaos/base/text/cleanup.h"
 #include "chaos/targets/compose/compose_model.h"
+#include "chaos/targets/compose/stop_standby.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
-#include "common/runtime/environment.h"
-#include "common/runtime/process.h"
 
 namespace roulette::chaos::targets::compose {
 namespace {
 
-namespace fs = std::filesystem;
-
-constexpr std::string_view kOwnProjectPrefix = "roulette-";
-constexpr std::size_t kProjectNameBytes = 6;  // of chance
-constexpr char kNoteFile[] = "note.json", kModelFile[] = "compose.json";
-constexpr char kNoteFormat[] = "roulette-compose-project";
-constexpr int kHttpGone = 404;
-
-// Containers with a restart policy outlast a reboot, so their notes should too.
-Result<fs::path> notes_folder() {
-  if (const auto state = runtime::environment_folder("XDG_STATE_HOME"))
-    return *state / "roulette/projects";
-  if (const auto home = runtime::environment_folder("HOME"))
-    return *home / ".local/state/roulette/projects";
-  const Result<std::string> folder = private_folder("roulette-projects");
-  if (!folder) return folder.error();
-  return fs::path(*folder);
-}
-
-bool is_own_project_name(const std::string& name) {
-  return name.size() == kOwnProjectPrefix.size() + 2 * kProjectNameBytes &&
-         name.starts_with(kOwnProjectPrefix) &&
-         consists_of(name.substr(kOwnProjectPrefix.size()), "0123456789abcdef");
-}
-
-std::vector<fs::path> noted_projects() {
-  std::vector<fs::path> out;
-  const Result<fs::path> notes = notes_folder();
-  if (!notes) return out;
-  std::error_code error;
-  for (fs::directory_iterator i(*notes, error), end; !error && i != end; i.increment(error)) {
-    if (is_own_project_name(i->path().filename())) out.push_back(i->path());
-  }
-  std::ranges::sort(out);
-  return out;
-}
-
-json json_in(const fs::path& file) {
-  return json::parse(std::ifstream(file), nullptr, false);
-}
-
-Status remove_each(const EngineApi& engine, const std::string& project, const std::string& kind,
-                   const std::set<std::string>& spared) {
-  const bool are_containers = kind == "/containers";
-  const Result<json> listed =
-      engine.list_of_project(kind + (are_containers ? "/json" : ""), project);
-  if (!listed) return listed.error();
-  for (const json& one : *listed) {
-    const std::string name = string_member(one, are_containers ? "Id" : "Name");
-    if (spared.contains(name) || (!are_containers && !name.starts_with(project + "_"))) continue;
-    // `v` removes anonymous volumes only.
-    const std::string path = kind + "/" + name + (are_containers ? "?force=1&v=1" : "");
-    const auto response = engine.send("DELETE", path);
-    if (!response) return response.error();
-    if (response->status / 100 != 2 && response->status != kHttpGone)
-      return Error{ErrorKind::Preflight, "the engine answers DELETE " + path + " with HTTP " +
-                                             std::to_string(response->status)};
-  }
-  return {};
-}
-
-Status remove_built_images(const EngineApi& engine, const std::string& project, const json& model) {
-  for (const auto& [name, service] : member_or_null(model, "services").items()) {
-    if (!service.contains("build")) continue;
-    const auto response =
-        engine.send("DELETE", "/images/" + built_image(project, name) + "?noprune=1");
-    if (!response) return response.error();
-  }
-  return {};
-}
-
-// The caller has its lock. Without a note, nothing was made yet.
-Status remove_project(const fs::path& folder) {
-  const std::string project = folder.filename();
-  if (const json note = json_in(folder / kNoteFile); note.is_object()) {
-    const EngineApi engine(string_member(note, "engine"));
-    const json model = json_in(folder / kModelFile);
-    if (!model.is_object())
-      return Error{ErrorKind::Preflight, (folder / kModelFile).string() + " cannot be read"};
-    const std::set<std::string> spared = shared_resources(model, project).volumes;
-    for (const char* kind : {"/containers", "/networks", "/volumes"}) {
-      if (Status removed = remove_each(engine, project, kind, spared); !removed) return removed;
-    }
-    if (Status removed = remove_built_images(engine, project, model); !removed) return removed;
-  }
-  std::error_code error;
-  fs::remove_all(folder, error);
-  return error ? Error{ErrorKind::Io, folder.string() + ": " + error.message()} : Status{};
-}
-
-Result<fs::path> new_project_folder() {
-  const Result<fs::path> notes = notes_folder();
-  if (!notes) return notes;
-  ByteArray<kProjectNameBytes> chance{};
-  runtime::KernelEntropy().fill(chance);
-  const fs::path folder = *notes / (std::string(kOwnProjectPrefix) + to_hex(chance));
-  if (const Status made = runtime::create_folder_durably(folder); !made)
-    return Error{ErrorKind::Preflight, made.error().message + "; set XDG_STATE_HOME"};
-  return folder;
-}
-
 std::string directory_of(const ComposePlan& plan) {
   std::error_code error;
-  return fs::absolute(plan.files.front(), error).lexically_normal().parent_path();
+  return std::filesystem::absolute(plan.files.front(), error).lexically_normal().parent_path();
+}
+
+std::vector<std::string> stop_arguments() {
+  return {"stop", "--timeout", std::to_string(kProjectStopLimitS)};
 }
 
 }  // namespace
 
 OwnProject::OwnProject(const ComposePlan& plan, EngineApi engine, ComposeProgram program,
-                       fs::path folder, runtime::FolderLock lock, std::uint32_t copy)
+                       ProjectFolder folder, runtime::FolderLock lock, std::uint32_t copy)
     : plan_(plan),
       engine_(std::move(engine)),
       program_(std::move(program)),
       folder_(std::move(folder)),
       lock_(std::move(lock)),
-      copy_(copy) {}
+      note_{.engine = engine_.socket(),
+            .folder = directory_of(plan),
+            .copy = copy,
+            .agent_image = plan.agent_image} {}
 
 Result<std::unique_ptr<OwnProject>> OwnProject::start(const ComposePlan& plan,
                                                       const EngineApi& engine, std::uint32_t copy,
                                                       bool may_continue) {
   const Result<ComposeProgram> program = ComposeProgram::find(engine.socket());
-  if (!program) return program.error();
-  const auto open = [&](const fs::path& folder) -> Result<std::unique_ptr<OwnProject>> {
-    Result<runtime::FolderLock> lock = runtime::FolderLock::take(folder);
+  const Result<EngineFacts> facts = program ? engine.facts() : program.error();
+  if (!facts) return facts.error();
+  const auto open = [&](const ProjectFolder& folder) -> Result<std::unique_ptr<OwnProject>> {
+    Result<runtime::FolderLock> lock = runtime::FolderLock::take(folder.path());
     if (!lock) return lock.error();
-    return std::unique_ptr<OwnProject>(
+    std::unique_ptr<OwnProject> out(
         new OwnProject(plan, engine, *program, folder, std::move(lock).value(), copy));
+    out->is_podman_ = facts->is_podman;
+    return out;
   };
-  for (const fs::path& folder : may_continue ? noted_projects() : std::vector<fs::path>()) {
+  for (const ProjectFolder& folder :
+       may_continue ? ProjectFolder::all() : std::vector<ProjectFolder>()) {
     Result<std::unique_ptr<OwnProject>> kept = open(folder);
-    if (kept && (*kept)->can_continue()) return kept;
+    if (!kept || !(*kept)->can_continue()) continue;
+    std::cerr << "continuing with Compose project " << folder.project()
+              << "; `--fresh` starts a new one\n";
+    if (const Status up = (*kept)->resume(); !up) return up.error();
+    return kept;
   }
-  const Result<fs::path> folder = new_project_folder();
+  const Result<ProjectFolder> folder = ProjectFolder::make();
   Result<std::unique_ptr<OwnProject>> made = folder ? open(*folder) : folder.error();
   if (!made) return made;
-  if (const Status up = (*made)->come_up(); !up) return up.error();
+  std::cerr << "starting " << plan.text() << " as project " << folder->project() << " on "
+            << facts->version << std::endl;
+  if (const Status up = (*made)->create(); !up) return up.error();
   return made;
 }
 
 OwnProject::~OwnProject() {
   if (!is_ours_) return;
-  const bool was_made = json_in(folder_ / kNoteFile).is_object();
-  const Status left = is_kept_ ? write_note(true) : remove_project(folder_);
+  if (standby_) {
+    runtime::EventLoop loop;
+    if (const auto link = folder_.open_guard(loop)) static_cast<void>(check_guard(**link));
+  }
+  const bool was_made = !folder_.note().engine.empty();
+  Status left = is_kept_ ? stop() : Status{};
+  if (is_kept_ && left) is_kept_ = !has_lost_data();
+  if (left && !is_kept_) left = folder_.remove();
+  if (!left && standby_) standby_->hand_over();
   const std::string project = "Compose project " + name();
   const std::string remedy = " (`roulette clean --yes` removes it)";
   if (!left)
     note_cleanup(
         {.left = {{project, project + " was not removed: " + left.error().message + remedy}}});
   else if (is_kept_)
-    note_cleanup({.left = {{project, project + " keeps running for the next call" + remedy}}});
+    note_cleanup({.left = {{project, project + " is stopped until the next call" + remedy}}});
   else if (was_made)
     note_cleanup({.undone = {"removed " + project}});
 }
 
+DataSettings OwnProject::data_settings() const {
+  return {.project = name(),
+          .directory = note_.folder,
+          .copies = folder_.copies(),
+          .engine = engine_.socket(),
+          .shared = plan_.shared,
+          .volume = [this](const std::string& volume) { return engine_.volume(volume); }};
+}
+
 Status OwnProject::read_model() {
   const Result<json> written = program_.model(name(), plan_.files, plan_.profiles);
-  Result<json> changed = written ? private_model(*written, name(), plan_) : written;
-  if (!changed) return changed.error();
+  const Result<json> changed = written ? private_model(*written, name(), plan_) : written;
+  Result<PrivateData> data =
+      changed ? with_private_data(*changed, data_settings()) : changed.error();
+  if (!data) return data.error();
   published_ = published_in(*written);
-  model_ = std::move(changed).value();
+  data_ = std::move(data).value();
+  data_.model = with_boot_marker(std::move(data_.model), name());
+  for (const auto& [key, network] : member_or_null(*written, "networks").items()) {
+    if (is_ours_ && is_external(network) && !is_external(data_.model.at("networks").at(key)))
+      std::cerr << "note: the test project gets a network of its own in place of the external "
+                << "network " << key << "; to join that, list it under `compose.share`\n";
+  }
   return {};
 }
 
-Status OwnProject::write_note(bool is_kept) const {
-  const json note{{"format", kNoteFormat},         {"version", 1},  {"engine", engine_.socket()},
-                  {"folder", directory_of(plan_)}, {"copy", copy_}, {"kept", is_kept}};
-  return runtime::write_file_durably(folder_ / kNoteFile, as_bytes(json_line(note)));
+Status OwnProject::give_to_exploration() {
+  is_kept_ = false;
+  note_.kept = true;
+  return folder_.write(note_);
 }
 
 Status OwnProject::compose(std::vector<std::string> arguments) const {
-  arguments.insert(arguments.begin(), {"--file", folder_ / kModelFile, "--project-directory",
-                                       directory_of(plan_), "--ansi", "never"});
-  return program_.run(name(), arguments, folder_ / "compose.log", seconds(plan_.up_within_s),
+  arguments.insert(arguments.begin(), {"--file", folder_.model_file(), "--project-directory",
+                                       note_.folder, "--ansi", "never"});
+  return program_.run(name(), arguments, folder_.path() / "compose.log", seconds(plan_.up_within_s),
                       [this] { report_health_to_podman(); });
 }
 
 // Whatever is in doubt leads to a new project.
 bool OwnProject::can_continue() {
-  const json note = json_in(folder_ / kNoteFile);
-  if (member_or_null(note, "kept") != true || string_member(note, "engine") != engine_.socket() ||
-      string_member(note, "folder") != directory_of(plan_) ||
-      unsigned_member(note, "copy") != copy_ || !read_model() ||
-      model_ != json_in(folder_ / kModelFile) || !compose({"build"}))
+  const ProjectNote left = folder_.note();
+  if (!left.kept || left.engine != note_.engine || left.folder != note_.folder ||
+      left.copy != note_.copy || !read_model() || data_.model != folder_.model() ||
+      !compose({"build"}))
     return false;
+  await_stop_standby(folder_.path());
   const Result<Containers> containers = engine_.containers(name());
   const auto is_current = [this](const ContainerFacts& one) {
     const Result<std::string> image = engine_.image_id(one.image);
-    return (one.runs() || one.has_completed()) && image && *image == one.image_id;
+    return one.replaces.empty() && image && *image == one.image_id;
   };
-  if (!containers || std::ranges::none_of(*containers, &ContainerFacts::runs) ||
-      !std::ranges::all_of(*containers, is_current) || !write_note(false))
-    return false;
-  std::cerr << "continuing with Compose project " << name() << "\n";
-  return is_ours_ = true;
+  if (!containers || !std::ranges::all_of(*containers, is_current)) return false;
+  for (const auto& [service, keys] : data_.model.at("services").items()) {
+    const bool is_scaled_down = member_or_null(keys, "scale") == 0 ||
+                                member_or_null(member_or_null(keys, "deploy"), "replicas") == 0;
+    if (!is_scaled_down && std::ranges::count(*containers, service, &ContainerFacts::service) == 0)
+      return false;  // it was pruned, with its files
+  }
+  return !has_lost_data();
 }
 
-Status OwnProject::come_up() {
+// The only hazard of its containers is data in memory.
+bool OwnProject::has_lost_data() const {
+  const Result<Containers> containers = engine_.containers(name());
+  return containers && std::ranges::any_of(*containers, [this](const ContainerFacts& one) {
+           const Result<Kept> kept = engine_container(one.id, engine_.socket())->look();
+           return kept && !kept->hazards.empty();
+         });
+}
+
+Status OwnProject::refuse_conflicts(const DataPlaces& places) const {
+  const Result<json> running = engine_.ask("GET", "/containers/json");
+  if (!running) return running.error();
+  for (const json& container : *running) {
+    const std::string other = string_member(member_or_null(container, "Labels"), kProjectLabel);
+    if (other == name()) continue;
+    const Result<std::string> place = place_written_by(container, places, data_settings());
+    if (!place) return place.error();
+    const std::string network = network_of_namesake(container, data_.model);
+    if (place->empty() && network.empty()) continue;
+    const json& names = member_or_null(container, "Names");
+    const std::string its = names.empty() || !names.front().is_string() ? "" : names.front().text();
+    return Error{
+        ErrorKind::Preflight,
+        plan_.text() + " is not started, because the running container " +
+            its.substr(its.rfind('/') + 1) +
+            (place->empty() ? " has the name of one of its services in the network " + network
+                            : " also writes " + *place) +
+            ": stop it" +
+            (other.empty() ? ""
+                           : ", or test its project with `compose: {project: " + other + "}`")};
+  }
+  return {};
+}
+
+// Before `up` would, because the agent's container needs one of them.
+Status OwnProject::fetch_images() const {
+  if (Status built = compose({"build"}); !built) return built;
+  std::vector<std::string> pull{"pull"};
+  for (const auto& [service, keys] : data_.model.at("services").items()) {
+    if (!engine_.image_id(string_member(keys, "image"))) pull.push_back(service);
+  }
+  return pull.size() > 1 ? compose(pull) : Status{};
+}
+
+Status OwnProject::create() {
   is_ours_ = true;
   if (Status read = read_model(); !read) return read;
-  const Result<EngineFacts> facts = engine_.facts();
-  const Result<json> running = facts ? engine_.ask("GET", "/containers/json") : facts.error();
-  if (!running) return running.error();
-  is_podman_ = facts->is_podman;
-  if (const std::string why = conflict_with(*running, model_, name(), directory_of(plan_));
-      !why.empty())
-    return Error{ErrorKind::Preflight, plan_.text() + " is not started, because " + why};
-  Status noted = runtime::write_file_durably(folder_ / kModelFile, as_bytes(json_line(model_)));
-  if (noted) noted = write_note(false);
+  DataPlaces places = data_.copied;
+  places.insert(data_.shared.begin(), data_.shared.end());
+  if (Status alone = refuse_conflicts(places); !alone) return alone;
+  Status noted =
+      runtime::write_file_durably(folder_.model_file(), as_bytes(json_line(data_.model)));
+  if (noted) noted = folder_.write(note_);
   if (!noted) return Error{ErrorKind::Preflight, noted.error().message};
-  std::cerr << "starting " << plan_.text() << " as project " << name() << " on " << facts->version
-            << std::endl;
-  if (const auto written = shared_resources(model_, name()).written; !written.empty())
-    std::cerr << "warning: it writes data that outlasts it, as `compose up` would: "
-              << joined(written, ", ") << std::endl;
-  const Status up = compose({"up", "--detach", "--build"});
-  if (up) return {};
-  return up.error().with_context(plan_.text() + " did not start").with_remark(unwell_containers());
+  if (const Status built = fetch_images(); !built)
+    return built.error().with_context(plan_.text() + " did not start");
+  return come_up(data_.copies);
+}
+
+// Until the exploration has it again, a failure or an interrupt leaves it for another attempt.
+Status OwnProject::resume() {
+  is_ours_ = is_kept_ = note_.kept = note_.guarded = true;
+  if (Status alone = refuse_conflicts(data_.shared); !alone) return alone;
+  return come_up({});
+}
+
+// The agent stays until the containers run, because rootless Podman removes an unused network
+// namespace, and the rules with it.
+Status OwnProject::come_up(const std::vector<DataCopy>& copies) {
+  std::vector<std::string> sources;
+  for (const DataCopy& copy : copies) sources.push_back(copy.from);
+  runtime::EventLoop loop;
+  const auto link = folder_.open_guard(loop, sources);
+  if (!link) return link.error();
+  const auto ask = [&](const char* operation, json arguments) -> Status {
+    arguments["project"] = name();
+    const Result<json> reply = (*link)->ask(kGuardService, operation, arguments, kDataCopyLimit);
+    return reply ? Status{} : reply.error().with_context(plan_.text() + " is not started");
+  };
+  note_.guarded = true;
+  Status ready = folder_.write(note_);
+  if (ready) ready = ask("guard", {{"allowed", allowed_destinations(data_.model, plan_.allowed)}});
+  if (ready && !copies.empty()) {
+    std::cerr << "it gets a copy of " << joined(sources, ", ") << std::endl;
+    ready = ask("copy", {{"copies", copies}});
+    if (ready) ready = refuse_conflicts(data_.copied);  // one may have started meanwhile
+  }
+  if (!ready) return ready;
+  auto standby = start_stop_standby(folder_.path(), program_.words(name(), stop_arguments()));
+  if (!standby) return standby.error();
+  standby_ = std::move(standby).value();
+  if (const Status up = compose({"up", "--detach", "--no-recreate"}); !up)
+    return up.error()
+        .with_context(plan_.text() + " did not start")
+        .with_remark(unwell_containers());
+  return {};
+}
+
+Status OwnProject::stop() const {
+  return program_.run(name(), stop_arguments(), folder_.path() / "compose.log",
+                      seconds(plan_.up_within_s) + kEngineCallLimit, [] {});
+}
+
+Status OwnProject::check_guard(agent::Link& link) try {
+  const std::string unguarded = "the connections of Compose project " + name() + " are not blocked";
+  const Result<json> reply =
+      link.ask(kGuardService, "report", {{"project", name()}}, kEngineCallLimit);
+  if (!reply) return reply.error().with_context(unguarded);
+  const auto report = reply->get<GuardReport>();
+  name_blocked(report.blocked);
+  if (report.sees_network || !has_guarded_network(data_.model)) return {};
+  return Error{ErrorKind::Preflight,
+               unguarded + ": the agent does not see its networks; set `compose.agent_image`"};
+} catch (const json::exception&) {
+  return Error{ErrorKind::Corrupt, "the agent sent a malformed reply"};
+}
+
+void OwnProject::name_blocked(const std::vector<BlockedConnection>& blocked) {
+  for (const BlockedConnection& one : blocked) {
+    const std::string port = ":" + std::to_string(one.port);
+    const std::string to =
+        (one.to.find(':') == std::string::npos ? one.to : "[" + one.to + "]") + port;
+    if (!named_.insert(to).second) continue;
+    std::string from = one.from;
+    const Result<Containers> containers = engine_.containers(name());
+    for (const ContainerFacts& container : containers ? *containers : Containers()) {
+      if (std::ranges::count(container.addresses, one.from) > 0)
+        from += " (service " + container.service + ")";
+    }
+    std::cerr << "warning: blocked a connection from " << from << " to " << to
+              << (one.is_to_machine ? " on this machine" : "")
+              << ", outside the test project; to permit it, list \""
+              << (one.is_to_machine ? kEngineMachine + port : to) << "\" under `compose.allow`\n";
+  }
 }
 
 // Without systemd, Podman runs no health check by itself, and `depends_on` waits for ever. It is
@@ -259,21 +312,6 @@ std::string OwnProject::unwell_containers() const {
     const std::string log = engine_.log_end(one);
     out += "; service " + one.service + " is " + (one.runs() ? "not healthy" : one.status) +
            (log.empty() ? "" : ", and " + log);
-  }
-  return out;
-}
-
-std::vector<experiment::LeftStack> left_projects() {
-  std::vector<experiment::LeftStack> out;
-  for (const fs::path& folder : noted_projects()) {
-    const auto remove = [folder]() -> Status {
-      const Result<runtime::FolderLock> lock = runtime::FolderLock::take(folder);
-      return lock ? remove_project(folder) : lock.error();
-    };
-    const std::string origin = string_member(json_in(folder / kNoteFile), "folder");
-    out.push_back(
-        {"Compose project " + folder.filename().string() + (origin.empty() ? "" : " of " + origin),
-         !runtime::FolderLock::take(folder).ok(), remove});
   }
   return out;
 }

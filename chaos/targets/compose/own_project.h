@@ -1,28 +1,29 @@
-// A Compose project that the tool makes, under a new name, and removes again.
+// A test project: a Compose project that the tool makes, under a new name, and removes again.
 //
-// Invariants: it is noted in the user's state folder before anything is made, so `roulette clean`
-// finds it after any crash. Removing it touches only what has its label, and of that no volume that
-// the file shares with others (compose_model.h).
+// Invariants: none of its containers starts before it has its copies of the user's data and the
+// rules that block its connections (project_guard.h). None runs after this process has ended.
 #pragma once
 
-#include <filesystem>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/stack_kind.h"
+#include "chaos/base/process/standby.h"
 #include "chaos/targets/compose/compose_plan.h"
 #include "chaos/targets/compose/compose_program.h"
 #include "chaos/targets/compose/engine_api.h"
+#include "chaos/targets/compose/private_data.h"
+#include "chaos/targets/compose/project_folder.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos::targets::compose {
 
 class OwnProject {
  public:
-  // Blocks until its containers run. With `may_continue`, it takes over a project that keep() has
-  // left for this copy, if that has the same model and images.
+  // Blocks until its containers run. With `may_continue`, it takes over a project that an
+  // exploration has left for this copy, if that has the same model and images.
   [[nodiscard]] static Result<std::unique_ptr<OwnProject>> start(const ComposePlan& plan,
                                                                  const EngineApi& engine,
                                                                  std::uint32_t copy,
@@ -31,36 +32,47 @@ class OwnProject {
   OwnProject(const OwnProject&) = delete;
   OwnProject& operator=(const OwnProject&) = delete;
 
-  [[nodiscard]] std::string name() const { return folder_.filename(); }
-  [[nodiscard]] const json& model() const { return model_; }
+  [[nodiscard]] std::string name() const { return folder_.project(); }
+  [[nodiscard]] const PrivateData& data() const { return data_; }
   // What the file publishes, although the project does not. See published_in().
   [[nodiscard]] const std::map<std::uint16_t, std::string>& published() const { return published_; }
+  // If this process is killed from now on, a later one may continue with the project.
+  [[nodiscard]] Status give_to_exploration();
+  // After that: the destructor only stops it.
   void keep() { is_kept_ = true; }
+  // Prints each blocked connection once. An error if connections are not being blocked.
+  [[nodiscard]] Status check_guard(agent::Link& link);
 
  private:
   OwnProject(const ComposePlan& plan, EngineApi engine, ComposeProgram program,
-             std::filesystem::path folder, runtime::FolderLock lock, std::uint32_t copy);
+             ProjectFolder folder, runtime::FolderLock lock, std::uint32_t copy);
+  [[nodiscard]] DataSettings data_settings() const;
   [[nodiscard]] Status read_model();
-  [[nodiscard]] Status write_note(bool is_kept) const;
   [[nodiscard]] Status compose(std::vector<std::string> arguments) const;
   [[nodiscard]] bool can_continue();
-  [[nodiscard]] Status come_up();
+  [[nodiscard]] bool has_lost_data() const;
+  [[nodiscard]] Status refuse_conflicts(const DataPlaces& places) const;
+  [[nodiscard]] Status fetch_images() const;
+  [[nodiscard]] Status create();
+  [[nodiscard]] Status resume();
+  [[nodiscard]] Status come_up(const std::vector<DataCopy>& copies);
+  [[nodiscard]] Status stop() const;
+  void name_blocked(const std::vector<BlockedConnection>& blocked);
   void report_health_to_podman() const;
   [[nodiscard]] std::string unwell_containers() const;
 
   const ComposePlan plan_;
   const EngineApi engine_;
   const ComposeProgram program_;
-  const std::filesystem::path folder_;  // of its note
+  const ProjectFolder folder_;
   const runtime::FolderLock lock_;
-  const std::uint32_t copy_;
-  json model_;
+  ProjectNote note_;
+  PrivateData data_;
   std::map<std::uint16_t, std::string> published_;
+  std::unique_ptr<Standby> standby_;  // from the first moment at which a container may run
+  std::set<std::string> named_;       // destinations of blocked connections
   bool is_podman_ = false;
   bool is_ours_ = false, is_kept_ = false;  // false: the destructor leaves it as it was found
 };
-
-// See StackKind::left.
-[[nodiscard]] std::vector<experiment::LeftStack> left_projects();
 
 }  // namespace roulette::chaos::targets::compose

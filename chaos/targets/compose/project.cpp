@@ -25,7 +25,7 @@ constexpr Duration kFindNodeLimit = seconds(20);
 std::string stack_key(const ComposePlan& plan) {
   const Result<std::string> socket = engine_of(plan);
   return json_line(json::array({socket ? *socket : "", plan.files, plan.project, plan.profiles,
-                                plan.without, plan.publish}));
+                                plan.without, plan.shared, plan.allowed, plan.publish}));
 }
 
 struct FoundNode {
@@ -86,6 +86,10 @@ std::shared_ptr<experiment::Stack> compose_stack(const json& value, experiment::
 
 std::string Project::name() const {
   return plan_.is_own() ? copies_.at(copy_)->name() : plan_.project;
+}
+
+Status Project::check_guard(agent::Link& link) {
+  return plan_.is_own() ? copies_.at(copy_)->check_guard(link) : Status{};
 }
 
 Status Project::start_copy() {
@@ -175,7 +179,7 @@ Status Project::describe_node(const json& written, const experiment::WitnessKind
   found[witness.key]["cookie"] = kFoundCookie;
   if (member_or_null(written, witness.key).contains("rpc")) return {};
   runtime::EventLoop loop;
-  const auto link = open_agent(loop, plan_, engine_, described_);
+  const auto link = open_agent(loop, engine_, agent_container_for(plan_.agent_image, described_));
   const Result<FoundNode> node =
       link ? only_node(**link, engine_, described_, witness) : link.error();
   if (!node) return node.error();
@@ -206,14 +210,15 @@ std::optional<experiment::StackServer> Project::server_at(const std::string& add
 }
 
 bool Project::is_private() const {
-  if (!plan_.is_own()) return false;
-  const SharedResources shared = shared_resources(copies_.at(copy_)->model(), name());
-  return shared.written.empty() && shared.networks.empty();
+  return plan_.is_own() && plan_.shared.empty() && plan_.allowed.empty();
 }
 
 Result<std::string> Project::data_identity() {
   const Result<Containers> all = containers();
   if (!all) return all.error();
+  for (const std::unique_ptr<OwnProject>& one : copies_) {
+    if (const Status noted = one->give_to_exploration(); !noted) return noted.error();
+  }
   return joined(copies_, " ", [](const std::unique_ptr<OwnProject>& one) { return one->name(); });
 }
 
@@ -224,7 +229,8 @@ void Project::keep() {
 Status Project::check_copies(std::uint32_t count) {
   if (!plan_.is_own()) return Stack::check_copies(count);
   if (const Result<Containers> first = containers(); !first) return first.error();
-  const std::string why = count > 1 ? why_not_copied(copies_.front()->model(), name()) : "";
+  const PrivateData& data = copies_.front()->data();
+  const std::string why = count > 1 ? why_not_copied(data.model, data.shared) : "";
   return why.empty() ? Status{} : Error{ErrorKind::Usage, why};
 }
 

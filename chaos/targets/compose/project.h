@@ -24,9 +24,11 @@ class Project final : public experiment::Stack {
 
   // Starts it, if that is the tool's part and has not happened yet. Blocks.
   [[nodiscard]] Result<Containers> containers();
-  // Both after containers() has succeeded.
+  // These three after containers() has succeeded.
   [[nodiscard]] const EngineApi& engine() const { return engine_; }
   [[nodiscard]] std::string name() const;
+  // See OwnProject. A project that was named has no guard.
+  [[nodiscard]] Status check_guard(agent::Link& link);
 
   [[nodiscard]] Result<json> describe(const json& written,
                                       const experiment::WitnessKind* witness) override;

@@ -30,8 +30,10 @@ ProjectConnection::ProjectConnection(Places& places)
 
 ProjectConnection::~ProjectConnection() {
   set_found_cookie("");
-  if (link_ && !link_->is_lost())
-    agent::keep_agent(agent_key(plan_, engine()), {nullptr, std::move(link_)});
+  if (!link_ || link_->is_lost()) return;
+  static_cast<void>(link_->ask(kComposeAgentService, "end", json::object(), kWatchLimit));
+  static_cast<void>(project_->check_guard(*link_));  // for the connections that it names
+  agent::keep_agent(agent_key(plan_, engine()), {nullptr, std::move(link_)});
 }
 
 std::unique_ptr<PlaceConnection> project_connection(Places& places) {
@@ -53,13 +55,15 @@ Status ProjectConnection::open(const Line& say) {
   if (Status chosen = choose_containers(); !chosen) return chosen;
   std::optional<agent::KeptAgent> kept =
       agent::take_agent(agent_key(plan_, engine()), places_.loop());
-  auto opened = kept ? Result<std::unique_ptr<agent::Link>>(std::move(kept->link))
-                     : open_agent(places_.loop(), plan_, engine(), *all);
+  auto opened =
+      kept ? Result<std::unique_ptr<agent::Link>>(std::move(kept->link))
+           : open_agent(places_.loop(), engine(), agent_container_for(plan_.agent_image, *all));
   if (!opened) return opened.error();
   link_ = std::move(opened).value();
   link_->on_lost([this](const std::string& why) {
     places_.lose("the agent of " + plan_.text() + " was lost: " + why);
   });
+  if (Status guarded = project_->check_guard(*link_); !guarded) return guarded;
   const auto witness =
       experiment::split_address(experiment::address_of_url(places_.plan().workload->witness_url()));
   const ContainerFacts* node = witness ? container_called(*all, witness->host) : nullptr;
@@ -102,7 +106,8 @@ Status ProjectConnection::choose_containers() {
 Status ProjectConnection::watch(ProjectContainer& container, bool is_node) {
   const ContainerFacts& facts = container.facts;
   link_->listen(facts.id, [this, &container](const json& event) { update(container, event); });
-  const WatchedContainer watched{facts.id, engine().socket(), facts.stop_signal, is_node};
+  const WatchedContainer watched{facts.id, engine().socket(), facts.stop_signal, is_node,
+                                 plan_.is_own()};
   const Result<json> reply = link_->ask(kComposeAgentService, "watch", watched, kWatchLimit);
   if (!reply) return reply.error().with_context("container " + facts.name);
   return ask(container, plan_.is_own() ? "start" : "watch");

@@ -100,7 +100,7 @@ class ServiceControl final : public PartControl,
         return Error{ErrorKind::Preflight, name_of(one) + " has the image " + image +
                                                " already: name another one under `upgrade`"};
       // Even if it is disposable, because a downgrade starts it again.
-      if (!one->state.hazard.empty()) return Error{ErrorKind::Refused, one->state.hazard};
+      if (one->state.removed_by_kill) return Error{ErrorKind::Refused, one->state.hazard};
     }
     return refuse_hazards(hazards(), {}, part_.disposable);
   }
@@ -168,7 +168,7 @@ class ServiceControl final : public PartControl,
   PendingSoftware software() override {
     PendingSoftware out;
     for (const ProjectContainer* one : replicas())
-      out.push_back(known_software({image_item(image_name(one->facts), one->facts.image_id)}));
+      out.push_back(known_software({image_item(one->facts.image_in_file, one->facts.image_id)}));
     if (!part_.needs.image.empty() && !out.empty())
       out.push_back(
           std::async(std::launch::async, upgrade_software, project().engine(), part_.needs.image));
@@ -344,21 +344,10 @@ class ServiceControl final : public PartControl,
                                                           : opened->containers_of(service());
   }
 
-  // An image that was built is named after the project, which differs between copies.
-  static std::string image_name(const ContainerFacts& facts) {
-    const std::size_t at = facts.image.find(facts.project + "-");
-    return at == std::string::npos ? facts.image
-                                   : facts.image.substr(at + facts.project.size() + 1);
-  }
-
   Hazards hazards() const {
     Hazards out;
     for (const ProjectContainer* one : replicas()) {
       if (!one->state.hazard.empty()) out.push_back({Hazard::Kind::Destroys, one->state.hazard});
-      for (const std::string& path : one->facts.data_in_memory)
-        out.push_back({Hazard::Kind::Destroys, name_of(one) + " has its data in a tmpfs at " +
-                                                   path +
-                                                   ", which every restart clears. Use a volume"});
     }
     return out;
   }

@@ -32,6 +32,7 @@ class ContainerSupervisor final : public agent::Service {
  public:
   explicit ContainerSupervisor(agent::Session& session) : session_(session) {}
   ~ContainerSupervisor() override {
+    if (awaits_end_) return;
     bool had_taps = false;
     for (const auto& [id, container] : containers_) {
       container->restore();
@@ -49,12 +50,17 @@ class ContainerSupervisor final : public agent::Service {
 
   void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "find_node") return reply(node_of_container(arguments));
+    if (operation == "end") {
+      awaits_end_ = false;
+      return reply(json::object());
+    }
     const std::string id = arguments.at("id");
     if (operation == "watch" && !containers_.contains(id)) {
       auto opened = KeptContainer::open(
           arguments, [this, id](const ContainerState& state) { session_.emit(id, state); });
       if (!opened) return reply(opened.error());
       containers_[id] = std::move(opened).value();
+      awaits_end_ = arguments.at("is_of_test_project");
     }
     const auto found = containers_.find(id);
     if (found == containers_.end())
@@ -66,6 +72,7 @@ class ContainerSupervisor final : public agent::Service {
  private:
   agent::Session& session_;
   std::map<std::string, std::unique_ptr<KeptContainer>> containers_;
+  bool awaits_end_ = false;
 };
 
 }  // namespace

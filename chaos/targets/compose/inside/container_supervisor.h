@@ -1,7 +1,8 @@
 // The agent's service for the containers of a Compose project, and its messages.
 //
 // Invariant: when the lease ends, every container that it watches runs again: none stays paused,
-// held, killed or replaced.
+// held, killed or replaced. Those of a test project are only resumed if the run has not said `end`,
+// because its standby is then stopping them.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +19,9 @@ struct WatchedContainer {
   std::string id, engine;
   int stop_signal = 0;
   bool is_node = false;  // its witness's credentials are reported
+  bool is_of_test_project = false;
 };
-ROULETTE_JSON_MEMBERS(WatchedContainer, id, engine, stop_signal, is_node)
+ROULETTE_JSON_MEMBERS(WatchedContainer, id, engine, stop_signal, is_node, is_of_test_project)
 
 struct ContainerState {
   std::uint64_t sequence = 0;  // rises with every change
@@ -33,6 +35,7 @@ struct ContainerState {
   bool paused = false;
   bool backed_off = false;  // the engine has put off its last restart
   bool left_down = false;   // the engine will not restart it
+  bool removed_by_kill = false;
   std::string terms, why_down;
   std::string hazard;      // why a kill would destroy data
   std::string untapped;    // why some of its messages may have missed its taps
@@ -41,10 +44,11 @@ struct ContainerState {
   bool operator==(const ContainerState&) const = default;
 };
 ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, starts, started_us,
-                      network, addresses, held, paused, backed_off, left_down, terms, why_down,
-                      hazard, untapped, unreplaced, credentials)
+                      network, addresses, held, paused, backed_off, left_down, removed_by_kill,
+                      terms, why_down, hazard, untapped, unreplaced, credentials)
 
-// Every operation has the container's `id`, which is also the topic of its ContainerState.
+//   end {}                        the run ends in order
+// Every other operation has the container's `id`, which is also the topic of its ContainerState.
 //   find_node {id, engine}        replies {found, regtest, port, problem}, and needs no `watch`
 // The others reply a ContainerState:
 //   watch WatchedContainer

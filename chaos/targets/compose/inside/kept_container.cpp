@@ -67,6 +67,7 @@ Result<std::unique_ptr<KeptContainer>> KeptContainer::open(const WatchedContaine
   out->state_.current = watched.id;
   out->state_.image = kept->images.front().value;
   if (!kept->hazards.empty()) out->state_.hazard = kept->hazards.front().what;
+  out->state_.removed_by_kill = kept->removed_by_kill;
   out->on_end(instant_now());
   if (std::optional<HeldProcess>& process = kept->process)
     out->adopt(std::move(*process), instant_now());

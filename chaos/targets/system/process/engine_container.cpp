@@ -6,6 +6,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <map>
 
 #include <sys/un.h>
 #include <unistd.h>
@@ -43,7 +44,7 @@ class EngineRequest {
     // libcurl does not say why it cannot connect.
     if (::access(socket.c_str(), W_OK) != 0) return missing(silent + std::strerror(errno));
     client_.call({.method = method,
-                  .url = "http://engine/containers/" + path,
+                  .url = "http://engine/" + path,
                   .timeout = kRequestLimit,
                   .unix_socket = socket},
                  [this](Result<runtime::HttpResponse> got) { result_ = std::move(got); });
@@ -110,7 +111,7 @@ class EngineContainer final : public Restarter {
       : name_(std::move(name)), engine_(std::move(engine)) {}
 
   Result<Kept> look() override {
-    const Result<json> inspected = ask();
+    const Result<json> inspected = ask(path() + "/json", "container " + name_);
     if (!inspected) return inspected.error();
     remember_container_secrets(*inspected);
     Kept kept;
@@ -124,8 +125,15 @@ class EngineContainer final : public Restarter {
       kept.images = {image_item(string_member(inspected->value("Config", json()), "Image"),
                                 string_member(*inspected, "Image"))};
       kept.hazards = hazards_of_container(*inspected, name_);
+      kept.removed_by_kill = !kept.hazards.empty();
+      const Result<std::string> in_memory = data_in_memory(*inspected);
+      if (!in_memory) return in_memory.error();
+      if (!in_memory->empty())
+        kept.hazards.push_back({Hazard::Kind::Destroys,
+                                "container " + name_ + " has its data in a tmpfs at " + *in_memory +
+                                    ", which a restart can clear. Use a volume on disk"});
       // What is removed cannot be started; it is back when another container has its name.
-      kept.ours_to_start = (restart.empty() || restart == "no") && kept.hazards.empty();
+      kept.ours_to_start = (restart.empty() || restart == "no") && !kept.removed_by_kill;
       kept.policy = "restart policy " + (restart.empty() ? "no" : restart);
       kept.terms = "container " + name_ + ", " + kept.policy;
       kept.coming = state.value("Restarting", false) || status == "running" || status == "created";
@@ -145,7 +153,7 @@ class EngineContainer final : public Restarter {
   // Some engines answer when the container runs, and give up on who does not wait: so the
   // connection stays open.
   Status start() override {
-    const auto sent = starting_.emplace().send(engine_, "POST", name_ + "/start");
+    const auto sent = starting_.emplace().send(engine_, "POST", path() + "/start");
     if (!sent) return sent.error();
     const EngineRequest::Response& answer = *sent;
     // 304: it runs already.
@@ -161,25 +169,51 @@ class EngineContainer final : public Restarter {
 
   std::string log_end() const override {
     const auto sent = EngineRequest().send(
-        engine_, "GET", name_ + "/logs?stdout=1&stderr=1&tail=" + std::to_string(kLogEndLines));
+        engine_, "GET", path() + "/logs?stdout=1&stderr=1&tail=" + std::to_string(kLogEndLines));
     const EngineRequest::Response answer = sent ? *sent : std::nullopt;
     if (!answer || answer->status != 200) return "";
     return quoted_output(without_stream_frames(answer->body), kLogEndLines, {});
   }
 
  private:
-  Result<json> ask() const {
-    const auto sent = EngineRequest().send(engine_, "GET", name_ + "/json");
+  std::string path() const { return "containers/" + name_; }
+
+  // The path of a tmpfs that is a named volume or a volume of its image; empty if it has none. The
+  // engine unmounts a volume when its last container exits.
+  Result<std::string> data_in_memory(const json& inspected) {
+    const json volumes = inspected.value("Config", json::object()).value("Volumes", json());
+    const json plain = inspected.at("HostConfig").value("Tmpfs", json());
+    for (const auto& [path, options] : plain.items()) {
+      if (volumes.contains(path)) return path;
+    }
+    for (const json& mount : inspected.value("Mounts", json())) {
+      const std::string type = string_member(mount, "Type"), name = string_member(mount, "Name");
+      if (type == "volume" && !volume_types_.contains(name)) {
+        const Result<json> volume = ask("volumes/" + name, "volume " + name);
+        if (!volume) return volume.error();
+        volume_types_[name] = string_member(volume->value("Options", json()), "type");
+      }
+      const std::string path = string_member(mount, "Destination");
+      if (type == "volume" ? volume_types_[name] == "tmpfs" || volume_types_[name] == "ramfs"
+                           : type == "tmpfs" && volumes.contains(path))
+        return path;
+    }
+    return std::string();
+  }
+
+  // `what`: "container db".
+  Result<json> ask(const std::string& path, const std::string& what) const {
+    const auto sent = EngineRequest().send(engine_, "GET", path);
     if (!sent) return sent.error();
     const EngineRequest::Response& answer = *sent;
     if (!answer)
       return missing("the container engine at " + engine_ + " does not answer within " +
                      std::to_string(kRestarterTimeout.us / 1000) + " ms");
-    if (answer->status == 404) return missing("there is no container " + name_);
+    if (answer->status == 404) return missing("there is no " + what);
     json body = json::parse(answer->body, nullptr, false);
     if (answer->status == 200 && body.is_object()) return body;
     return missing("the engine at " + engine_ + " says HTTP " + std::to_string(answer->status) +
-                   " of container " + name_);
+                   " of " + what);
   }
 
   Result<Kept> hold(Kept kept, std::int64_t pid, const std::string& id) const {
@@ -199,6 +233,7 @@ class EngineContainer final : public Restarter {
 
   std::string name_, engine_;
   std::optional<EngineRequest> starting_;
+  std::map<std::string, std::string> volume_types_;  // by name
 };
 
 }  // namespace

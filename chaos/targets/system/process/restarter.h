@@ -29,6 +29,7 @@ struct Kept {
   std::string terms;                   // how it is kept: "payout.service, Restart=always, ..."
   std::string why_down;                // of one that does not run: why, and what to write instead
   Hazards hazards;                     // of a kill, as its restarter is configured
+  bool removed_by_kill = false;        // of a container
   bool isolated = false;               // the command lines of its processes add no hazard
   Software images;                     // of a container
   std::string policy;                  // of a container: "restart policy always"
