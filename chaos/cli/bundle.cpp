@@ -1,21 +1,26 @@
 // `roulette bundle`: a finished run, or an exploration, as one signed file.
+#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <map>
 
 #include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/report.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_kind.h"
+#include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/evidence/govern/time_authority.h"
+#include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cli {
@@ -26,10 +31,26 @@ namespace fs = std::filesystem;
 struct BundleOptions {
   std::string run_dir, key, out_file, time_stamp, web_dir, tsa_url, govern;
   std::map<std::string, bool> kinds;  // by the name of each evidence::BundleKind: its flag
-  bool compress = false;
+  bool compress = false, unmasked = false;
 };
 
-constexpr std::size_t kMaxTimeStamp = 1 << 20;
+constexpr std::size_t kMaxTimeStamp = 1 << 20, kMaxJournalBytes = 256 << 20;
+
+// Whether a release before masking wrote it. A damaged folder is refused later, with the reason.
+bool may_reveal_secrets(const fs::path& folder) {
+  if (explore::is_exploration(folder)) {
+    const Result<explore::Exploration> read = explore::read_exploration(folder);
+    if (!read) return false;
+    if (std::error_code error; std::ranges::none_of(read->runs, evidence::has_verdict))
+      return !fs::exists(folder / experiment::kMaskKeyFile, error);
+    return std::ranges::any_of(read->runs, [&folder](const explore::RunEntry& run) {
+      return evidence::has_verdict(run) && may_reveal_secrets(folder / run.folder);
+    });
+  }
+  const Result<Bytes> text = runtime::read_whole_file(folder / "journal.json", kMaxJournalBytes);
+  const json journal = parse_shallow<json>(text ? std::string(text->begin(), text->end()) : "");
+  return journal.is_object() && !journal.contains("masked");
+}
 
 Result<int> bundle_exploration(const BundleOptions& options, const std::string& out,
                                const OperatorKey& key, evidence::Packing packing) {
@@ -85,6 +106,12 @@ Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
   }
   if (const auto* kind = experiment::registry().find<evidence::BundleKind>(chosen_kind(options)))
     return bundle_of_kind(*kind, options.run_dir, out, *key, packing);
+  if (!options.unmasked && may_reveal_secrets(options.run_dir))
+    return Error{ErrorKind::Preflight,
+                 options.run_dir +
+                     " was recorded before version 0.4.0, so its experiment.yaml and the output "
+                     "and responses in its records may have secrets: run the experiment again, or "
+                     "read the records and add --unmasked"};
   if (explore::is_exploration(options.run_dir))
     return bundle_exploration(options, out, *key, packing);
   // The page is for the reader, not part of the proof: a bundle can do without it, and says why.
@@ -160,6 +187,8 @@ const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
   for (const auto& [name, kind] : experiment::registry().all<evidence::BundleKind>())
     c.toggle("--" + name, o.kinds[name], kind->flag_help);
   c.toggle("--compress", o.compress, "Compress the bundle with gzip, into RUN.tar.gz");
+  c.toggle("--unmasked", o.unmasked,
+           "Bundle records from before version 0.4.0, with any secrets that they have");
   c.text("--out FILE", o.out_file, "Write the bundle here").by_default("RUN.tar");
   c.text("--time-stamp FILE", o.time_stamp,
          "Include this RFC 3161 response for the bundle's statement.dsse.json");

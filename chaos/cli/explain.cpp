@@ -8,6 +8,7 @@
 #include <iostream>
 #include <vector>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/cli/command.h"
 #include "chaos/evidence/programme/findings_page.h"
 #include "chaos/evidence/programme/run_timeline.h"
@@ -45,15 +46,15 @@ std::string remedy_of_reason(const judge::Verdict& verdict, std::size_t index) {
   return evidence::programme::remedy_in(verdict, finding_of_reason(verdict, index));
 }
 
-void print_story(const std::vector<Moment>& story) {
+void print_story(const std::vector<Moment>& story, const std::string& run_dir) {
   const std::int64_t began = story.front().t_us;
   for (std::size_t i = 0; i < story.size() && i < kMostLines; ++i) {
     const Moment& m = story[i];
     char when[32] = "";  // a block has no time of this clock
     if (m.t_us != 0)
       std::snprintf(when, sizeof when, "+%9.3f ms", static_cast<double>(m.t_us - began) / 1000);
-    std::printf("  %13s  %-14s %s   [%s]\n", when, m.process.c_str(), m.text.c_str(),
-                m.where.c_str());
+    std::printf("  %13s  %-14s %s   [%s]\n", when, m.process.c_str(),
+                unmasked(m.text, run_dir).c_str(), m.where.c_str());
   }
   if (story.size() > kMostLines)
     std::printf("  ... and %zu more: --json prints them all\n", story.size() - kMostLines);
@@ -61,7 +62,8 @@ void print_story(const std::vector<Moment>& story) {
 
 void print_text(const judge::Verdict& verdict, const std::string& run_dir,
                 const std::string& violation, const std::vector<Moment>& story) {
-  std::cout << verdict.summary << ".\n"
+  const auto shown = [&run_dir](const std::string& text) { return unmasked(text, run_dir); };
+  std::cout << shown(verdict.summary) << ".\n"
             << verdict.headline << "\n"
             << run_dir << ": " << judge::verdict_name(verdict.verdict) << " ("
             << verdict.faults_fired << " of " << counted(verdict.faults_requested, "fault")
@@ -70,7 +72,7 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
   if (verdict.reasons.empty())
     std::printf("Every required invariant was checked and holds.\n");
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
-    std::printf("- %s\n", verdict.reasons[i].c_str());
+    std::printf("- %s\n", shown(verdict.reasons[i]).c_str());
     if (const std::string advice = remedy_of_reason(verdict, i); !advice.empty())
       std::printf("    %s\n", advice.c_str());
   }
@@ -82,16 +84,16 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
     std::printf("Coverage: %s\n", line.c_str());
   if (violation.empty()) return;
   if (verdict.stories.empty()) {
-    std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
+    std::printf("\nTimeline of the first violation:\n  %s\n", shown(violation).c_str());
   } else {
     const judge::ViolationTimeline& first = verdict.stories.front();
-    std::printf("\nTimeline of %s:\n  %s\n", first.subject.c_str(), first.title.c_str());
+    std::printf("\nTimeline of %s:\n  %s\n", first.subject.c_str(), shown(first.title).c_str());
   }
   if (story.empty())
     std::printf("  (it concerns no single %s; see docs/audit/verdict.md)\n",
                 verdict.labels.operation.c_str());
   else
-    print_story(story);
+    print_story(story, run_dir);
   if (!verdict.stories.empty() && !verdict.stories.front().remedy.empty())
     std::printf("\nTo fix it: %s\n", verdict.stories.front().remedy.c_str());
 }

@@ -6,6 +6,7 @@
 
 #include "chaos/base/attestation/key_file.h"
 #include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/cli/command.h"
 #include "chaos/engine/strategy/one_run.h"
@@ -107,7 +108,8 @@ Result<evidence::govern::Person> person_of(const std::string& text) {
 }
 
 void print_plan(std::uint64_t number, const json& plan) {
-  std::cout << "plan " << number << ": " << visible_line(evidence::govern::plan_sentence(plan))
+  std::cout << "plan " << number << ": "
+            << visible_line(unmasked(evidence::govern::plan_sentence(plan)))
             << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
 }
 

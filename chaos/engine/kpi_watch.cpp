@@ -12,7 +12,6 @@
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
-#include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/response_error.h"
 #include "common/json/json.h"
 
@@ -32,8 +31,7 @@ Result<double> number_of(std::string_view text) {
   const char* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, value);
   if (read.ec != std::errc() || read.ptr != end || !std::isfinite(value))
-    return no_value("'" + quoted_line(quoted_output(std::string(text), 1, {})) +
-                    "' is not a number");
+    return no_value("'" + quoted_output(std::string(text), 1) + "' is not a number");
   return value;
 }
 
@@ -76,7 +74,7 @@ Result<double> ask_address(const experiment::KpiRule& kpi) {
 Result<double> ask(const experiment::KpiRule& kpi) {
   if (kpi.command.empty()) return ask_address(kpi);
   const auto said = program_answer(kpi.command, kAnswerLimit);
-  if (!said) return no_value(quoted_line(said.error().message));
+  if (!said) return said.error();
   return kpi.bound == experiment::Bound::None ? Result<double>(0) : printed_value(*said);
 }
 

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <functional>
 
+#include "chaos/base/text/masks.h"
+#include "chaos/engine/folder/stored_experiment.h"
 #include "chaos/engine/preflight.h"
 #include "chaos/engine/run_alarms.h"
 #include "chaos/record/interruption.h"
@@ -84,8 +86,9 @@ Status Run::set_up(const MakeUnderTest& make) {
     interrupt({record::Stopper::Signal, "interrupted by a signal"});
   });
   watch_disk();
+  log_masks_in(folder_->path());
   if (!e_.text.empty())
-    if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
+    if (const Status written = store_experiment(folder_->path(), e_.text); !written)
       return written.error();
   Result<workload::UnderTest> made = make(*folder_);
   if (!made) return made.error();

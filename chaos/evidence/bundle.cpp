@@ -36,11 +36,6 @@ Result<SealedRun> seal_run(const std::string& run_dir, const OperatorKey& key,
   if (!files) return files.error();
   Result<Derived> derived = derive(*files, run_dir);
   if (!derived) return derived.error();
-  if (!derived->written_secret.empty())
-    return Error{
-        ErrorKind::Preflight,
-        run_dir + "/experiment.yaml, " + derived->written_secret +
-            ". Every reader of the bundle would see it: remove it and run the experiment again"};
   const judge::Match match =
       judge::compare_stated(files->text("verdict.json"), derived->verdict).match;
   if (match != judge::Match::Identical && match != judge::Match::OlderWording)

@@ -21,7 +21,6 @@
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
-#include "chaos/experiment/request_checks.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
 #include "common/base/json_text.h"
@@ -295,7 +294,6 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
   derived.approval_scope = experiment::outline_of(judged->records->experiment).approval_scope;
   derived.footprint = json_line(experiment::footprint_of(judged->records->experiment));
   derived.proven_rules = proven_rules(judged->records->faults);
-  derived.written_secret = experiment::secret_in_file(judged->records->experiment);
   derived.verdict = judged->verdict;
   return derived;
 }

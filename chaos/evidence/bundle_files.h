@@ -98,7 +98,6 @@ struct Derived {
   std::string chains, report;                             // chains.json and report.json
   std::vector<std::pair<std::string, LargeFile>> views;   // the other views
   Bytes public_key;  // of the system's own signature; empty where no record names one
-  std::string written_secret;  // where experiment.yaml has a password or token; else empty
   std::string approval_scope;  // that an audit log must name for this run
   std::string footprint;       // that it must state, if the run was part of an exploration
   std::string attached_defect;  // why what is attached cannot be shown; the report is without it

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "chaos/base/request/web_address.h"
-#include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/read_key.h"
 #include "common/base/strings.h"
@@ -253,7 +252,7 @@ std::vector<std::string> endpoint_names(const ClientPlan& plan) {
 }
 
 std::string client_in_words(const ClientPlan& plan) {
-  if (plan.driver) return "the driver " + quoted_command(plan.driver->command);
+  if (plan.driver) return "the driver " + joined(plan.driver->command, " ");
   const auto without_query = [](const std::string& url) { return url.substr(0, url.find('?')); };
   return plan.request.method + " " + joined(plan.request.urls, ", ", without_query);
 }

@@ -1,7 +1,7 @@
 // See run_rules.h.
 #include "chaos/experiment/run_rules.h"
 
-#include "chaos/base/text/secret_text.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/json/json.h"
 
@@ -78,8 +78,8 @@ std::string check_defect(const PreflightCheck& check) {
 }  // namespace
 
 std::string KpiRule::metric_text() const {
-  if (!prometheus.empty()) return query + " at " + without_secrets(prometheus);
-  return http.empty() ? command.front() : without_secrets(http);
+  if (!prometheus.empty()) return query + " at " + masked_url(prometheus);
+  return http.empty() ? command.front() : masked_url(http);
 }
 
 std::optional<PlanDefect> run_rules_defect(const json& extension) {

@@ -10,6 +10,7 @@
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/short_form.h"
 #include "chaos/experiment/yaml_input.h"
 #include "chaos/experiment/yaml_tree.h"
@@ -316,7 +317,7 @@ Result<Experiment> parse_experiment_input(const std::string& written, const std:
 }
 
 Result<Experiment> load_experiment_input(const std::string& path, const Variables& variables) {
-  const Result<std::string> text = read_input_file(path);
+  const Result<std::string> text = read_experiment_file(path);
   if (!text) return text.error();
   return parse_experiment_input(*text, path, variables);
 }

@@ -209,6 +209,7 @@ Result<std::string> run_journal_json(const std::string& run_dir,
                             {"problems_after_stop", facts.problems_after_stop},
                             {"unasked_exits", facts.unasked_exits},
                             {"memory_mb", facts.memory_mb},
+                            {"masked", true},
                             {"records", *records}});
 }
 

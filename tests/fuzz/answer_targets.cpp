@@ -16,6 +16,7 @@
 #include "chaos/base/signature/encodings.h"
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/cluster/sim/soft_ecdsa.h"
@@ -401,10 +402,10 @@ void take_key_file(ByteSpan in) {
 void take_error_body(ByteSpan in) {
   const std::string line =
       chaos::workload::error_text({.status = 500, .body = std::string(text_of(in))}, {"Sesame99"});
+  ROULETTE_ASSERT(chaos::unmasked(line).find("Sesame99") == std::string::npos);
   ROULETTE_ASSERT(!line.empty() && line.size() <= chaos::kMaxQuotedBytes);
   ROULETTE_ASSERT(first_not_utf8(line) == line.size());
   ROULETTE_ASSERT(std::ranges::none_of(as_bytes(line), [](std::uint8_t c) { return c < ' '; }));
-  ROULETTE_ASSERT(line.find("Sesame99") == std::string::npos);
 }
 
 void take_web_address(ByteSpan in) {

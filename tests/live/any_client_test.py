@@ -8,7 +8,7 @@ import sys
 
 from payment_client_test import COOKIE, TOKEN, Case
 from ports import free_ports
-from run_tool import ROOT, main, records, run_folder
+from run_tool import ROOT, main, records, run_folder, unmasked
 from tls_etcd import Authority
 
 DRIVERS = ROOT / "docs/examples/drivers"
@@ -29,7 +29,7 @@ class Client(Case):
 
     def assert_not_recorded(self, secret):
         for file in run_folder(self.folder / "runs").rglob("*"):
-            if file.is_file() and file.name != "driver.stderr":
+            if file.is_file() and file.name not in ("driver.stderr", "masked.txt"):
                 self.assertNotIn(secret.encode(), file.read_bytes(), file)
 
 
@@ -85,7 +85,7 @@ class Payments(Client):
         answer = next(line for line in self.history("answer") if line["told"] == "accepted"
                       and invokes[line["op"]]["key"] == lost["key"])
         self.assertNotEqual(invokes[answer["op"]]["coordinator"], lost["coordinator"])
-        self.assertRegex(answer["id"], "^po_")
+        self.assertRegex(unmasked(answer["id"], run_folder(self.folder / "runs")), "^po_")
 
     def test_driver_prints_garbage(self):
         """Its only order is refused, and then it leaks its token on both streams."""

@@ -114,7 +114,7 @@ class Explorations(unittest.TestCase):
         folder = shutil.copytree(cls.folder / "correct", cls.folder / "unreached")
         stated = json.loads((folder / "explore.json").read_text())
         kill, = [cell for cell in stated["cells"] if cell["id"] == KILL]
-        file = json.loads((folder / kill["run"] / "experiment.yaml").read_text())
+        file = json.loads((folder / kill["run"] / "secrets/experiment.yaml").read_text())
         never = {**kill["faults"][0], "trigger": {"point": NEVER_POINT}}
         file["tags"][1] = "explore-run:%d" % (len(stated["runs"]) + 1)
         file["extensions"][0]["faults"] = [*kill["faults"], never]
@@ -161,8 +161,10 @@ class Explorations(unittest.TestCase):
             self.assertEqual((code, python_code), (0, 0), out + python_out)
             self.assertIn("derived again from the records: " + verdict, out)
             self.assertIn("verdict stated: " + verdict, python_out)
-        self.assertEqual(self.forger("flawed").files["reproduce-1.yaml"],
-                         (self.folder / "flawed/reproduce-1.yaml").read_bytes())
+        masked, own = (self.forger("flawed").files["reproduce-1.yaml"],
+                       (self.folder / "flawed/reproduce-1.yaml").read_bytes())
+        self.assertEqual((b"***" in masked, b"***" in own), (True, False))
+        self.assertEqual(masked.partition(b"\n    workload:")[2], own.split(b"\n    workload:")[1])
         self.assertEqual(self.forger("correct").signed("pass"),
                          (self.folder / "correct.tar").read_bytes(), "the forger changes nothing")
 

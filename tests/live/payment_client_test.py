@@ -12,7 +12,7 @@ import threading
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, records, run_folder
+from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, records, run_folder, unmasked
 from tls_etcd import Authority
 
 COOKIE = "node/regtest/.cookie"
@@ -53,8 +53,9 @@ class Case(unittest.TestCase):
         return verdict
 
     def problems(self):
-        history = records(run_folder(self.folder / "runs") / "history.ndjson")
-        return {line["problem"] for line in history if line.get("problem")}
+        run = run_folder(self.folder / "runs")
+        return {unmasked(line["problem"], run) for line in records(run / "history.ndjson")
+                if line.get("problem")}
 
 
 class Wallet(Case):
@@ -184,7 +185,6 @@ class DryRun(Case):
         self.write()
         done = self.tool("run", "e.yaml", "--dry-run")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertRegex(done.stderr, r"warning: e.yaml, line \d+: `url` contains a password")
         self.assertNotIn(TOKEN, done.stdout + done.stderr)
 
 

@@ -91,7 +91,11 @@ class ReleasedRuns(unittest.TestCase):
             (sample.run / "report.html").write_text("the page of an earlier release\n")
         again = sample.folder / "again.tar"
         self.assertEqual(sample.call(TOOL, "key", "new").returncode, 0)
-        done = sample.call(TOOL, "bundle", sample.run, "--out", again, "--web", "/nonexistent")
+        words = (TOOL, "bundle", sample.run, "--out", again, "--web", "/nonexistent")
+        if "masked" not in json.loads((sample.run / "journal.json").read_text()):
+            self.assertIn("--unmasked", sample.call(*words).said)
+            self.assertFalse(again.exists())
+        done = sample.call(*words, "--unmasked")
         self.assertEqual(done.returncode, 0, done.said)
         self.assertNotIn(b"the page of an earlier release", again.read_bytes())
         self.verifies(sample, again)

@@ -36,14 +36,20 @@ class Governance(Folders):
         file = folder / "rules/time-authority.json"
         url = StoredAuthority(folder / "authority").serve(self)
         file.write_text(file.read_text().replace(json.loads(file.read_text())["url"], url))
-        self.expect(0, folder, "govern", "approve", made["waiting_plan"], *rules,
-                    "--key", "carol.pem")
+        number, acts = made["waiting_plan"], ["approved", "checkpoint"]
+        if not (folder / "rules/plans/mask.key").exists():  # its digest is of the unmasked file
+            done = call(folder, TOOL, "govern", "approve", number, *rules, "--key", "carol.pem")
+            self.assertEqual((done.returncode, "plan it again" in done.said), (2, True), done.said)
+            digest = json.loads(before.splitlines()[number])["entry"]["facts"]["experiment"]
+            self.expect(0, folder, "govern", "plan", f"rules/plans/{digest}.yaml", *rules,
+                        "--key", "ada.pem")
+            number, acts = len(before.splitlines()), ["planned", *acts]
+        self.expect(0, folder, "govern", "approve", number, *rules, "--key", "carol.pem")
         self.expect(0, folder, "govern", "checkpoint", *rules, "--key", "otto.pem")
         self.expect(0, folder, "govern", "log", *rules)
         self.assertTrue(log.read_text().startswith(before))
         self.assertEqual([json.loads(line)["entry"]["act"]
-                          for line in log.read_text()[len(before):].splitlines()],
-                         ["approved", "checkpoint"])
+                          for line in log.read_text()[len(before):].splitlines()], acts)
         self.assertEqual(len(set(folder.glob("rules/stamps/*")) - stamps), 1)
 
     @reads("governance.tar.xz")

@@ -349,7 +349,8 @@ class ShortRun(unittest.TestCase):
         # What is promised of a run folder, and nothing secret outside secrets/.
         for name in ("experiment.yaml", "environment.json", "history.ndjson", "events.ndjson"):
             self.assertGreater((run / name).stat().st_size, 0, name)
-        self.assertEqual((run / "experiment.yaml").read_text(), EXPERIMENT.read_text())
+        self.assertEqual((run / "experiment.yaml").read_text(),
+                         re.sub(" *#.*", "", EXPERIMENT.read_text()))
         self.assertEqual((run / "secrets").stat().st_mode & 0o777, 0o700)
         keys = [f for f in (run / "secrets").iterdir() if f.suffix != ".pem"]
         self.assertGreaterEqual(len(keys), 3 + 2 + 3 + 3 + 1, "TLS keys, share keys, token")

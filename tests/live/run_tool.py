@@ -110,6 +110,13 @@ def records(path):
     return [json.loads(line) for line in whole.splitlines()[1:]]
 
 
+def unmasked(text, run):
+    """With the text of each mask that the run's log has."""
+    log = pathlib.Path(run) / "logs/masked.txt"
+    texts = dict(line.split(" ", 1) for line in log.read_text().splitlines())
+    return re.sub(r"\*\*\*[0-9a-f]{12}", lambda mask: texts.get(mask[0], mask[0]), text)
+
+
 SECRETS = {".key", ".share", ".share-key", ".pin", ".so-pin", ".object"}  # and the API's token
 
 

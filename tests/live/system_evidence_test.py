@@ -87,17 +87,6 @@ class Evidence(unittest.TestCase):
         for record in ("blocks", "statuses", "taps"):
             self.assertIn(f"/state/{record}.ndjson\0".encode(), archive)
 
-    def test_secret(self):
-        """A secret that was written into the file would be everybody's."""
-        file = self.copy / "experiment.yaml"
-        text = file.read_text()
-        self.assertIn("request: {url:", text)
-        file.write_text(text.replace("request: {url:", "request: {headers: {X-Api-Key: abc}, url:"))
-        key = self.home / "operator.pem"
-        self.tool("key", "new", "--key", key)
-        done = self.tool("bundle", self.copy, "--key", key, code=2)
-        self.assertIn("the value of the header X-Api-Key", done.stderr)
-
     def test_report(self):
         self.tool("report", self.copy)
         page = (self.copy / "report.html").read_text()

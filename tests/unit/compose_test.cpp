@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <catch2/catch.hpp>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/engine/strategy/first_connections.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/tap/tap_sockets.h"
@@ -245,7 +246,8 @@ TEST_CASE("an approval names the hash of a Compose file's bytes, also in UTF-16"
   plan.engine = (folder / "no-engine").string();
   plan.files.push_back((folder / "compose.yaml").string());
   std::ofstream(plan.files[0]) << saved;
-  CHECK(plan.destinations().back() == plan.files[0] + " has SHA-256 " + short_digest(saved));
+  CHECK(plan.destinations().back() ==
+        plan.files[0] + " has SHA-256 " + chaos::lasting_mask(short_digest(saved)));
 }
 
 TEST_CASE("a client gets one tap for each port, under a name that no part has") {

@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
@@ -38,7 +39,7 @@ chaos::workload::ReplyOutcome outcome(const std::string& more, int status,
 }
 
 std::string text_of(const std::string& body, const std::vector<std::string>& secrets = {}) {
-  return chaos::workload::error_text({.status = 500, .body = body}, secrets);
+  return chaos::unmasked(chaos::workload::error_text({.status = 500, .body = body}, secrets));
 }
 
 }  // namespace
@@ -216,7 +217,8 @@ TEST_CASE("the error text is the service's own message") {
   CHECK(text_of(R"({"ok":false})") == R"({"ok":false})");
   CHECK(text_of("<html><h1>502 Bad\r\nGateway</h1></html>") == "502 Bad Gateway");
   CHECK(text_of("") == "the response has no text");
-  CHECK(chaos::workload::error_text({.status = 308, .headers = {{"location", "/b/?sig=1"}}}, {}) ==
+  const runtime::HttpResponse moved{.status = 308, .headers = {{"location", "/b/?sig=1"}}};
+  CHECK(chaos::unmasked(chaos::workload::error_text(moved, {})) ==
         "a redirect, which is not followed, to /b/");
 }
 
@@ -234,18 +236,9 @@ TEST_CASE("the error text is one short line of UTF-8, whatever the service sends
   CHECK(outcome("", 200, nested) == chaos::workload::ReplyOutcome::Accepted);
 }
 
-TEST_CASE("the error text has no secret") {
-  for (const char* body :
-       {R"({"password":"Sesame 99","a":1})", R"({"config":{"rpc_password": "Sesame\"99"}})",
-        R"({"error":"cannot reach http://u:Sesame99@node:18443/"})", "GET /a?api_key=Sesame99&b=1",
-        R"({"error":"bad request {\"accessToken\":\"Sesame99\"}"})", "{'secret': 'Sesame99'}",
-        R"({"input":"{\"token\":\"Sesame99\"}"})", "Authorization: Token Sesame99",
-        "got Bearer Sesame99Sesame99", "wallet --password Sesame99", "PGPASSWORD=Sesame99 psql",
-        "key tprvSesame99Sesame99 is bad"}) {
-    CAPTURE(body, text_of(body));
-    CHECK(text_of(body).find("Sesame") == std::string::npos);
-    CHECK(text_of(body).find("99") == std::string::npos);
-  }
+TEST_CASE("the error text is a mask, and its text has none of the request's secrets") {
+  CHECK_THAT(chaos::workload::error_text({.status = 500, .body = R"({"error":"share 12"})"}, {}),
+             Catch::Matches(R"(\*\*\*[0-9a-f]{12})"));
   CHECK(text_of(std::string(194, 'x') + "Sesame99Sesame99", {"Sesame99Sesame99"}) ==
         std::string(194, 'x') + "***");
   CHECK(text_of(R"({"error":"\u0053esame99 is wrong"})", {"Sesame99"}) == "*** is wrong");

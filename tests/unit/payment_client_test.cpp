@@ -6,6 +6,7 @@
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/request/web_address.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/experiment/request_checks.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "chaos/workload/payments/payment_plan.h"
@@ -162,41 +163,14 @@ TEST_CASE("a request that would not be sent as meant cannot start, but its old r
   CHECK_FALSE(chaos::experiment::check_requests(node.value()).ok());
 }
 
-TEST_CASE("a secret that is written in the file is found, and a reference to one is not") {
-  const auto found = [](const std::string& request, const std::string& more = "") {
-    std::string text = chaos::experiment::secret_in_file(experiment_with(request, more).value());
-    CHECK(text.find("Sesame") == std::string::npos);
-    return text;
-  };
-  const std::string url = "{url: 'http://a/{address}";
-  for (const std::string& request :
-       {url + "?api_key=Sesame'}", url + "?token=Sesame99Sesame99'}",
-        url + "', body: {a: [{walletPassphrase: Sesame}]}}", url + "', headers: {X-Key: Sesame}}",
-        url + "', headers: {Authorization: {basic: 'u:Sesame'}}}"})
-    CHECK(found(request).starts_with("line 11: "));
-  for (const char* more : {"  stop: [{http: 'http://a', headers: {Cookie: Sesame}, for_ms: 0}]",
-                           "  stop: [{command: [cli, -rpcpassword=Sesame$9], for_ms: 0}]",
-                           "  stop: [{command: [cli, --password, Sesame], for_ms: 0}]",
-                           "  preflight: [{check: a, command: [psql, 'pg://u:Sesame@a/b']}]"})
-    CHECK(found(kPlainRequest, more).starts_with("line 13: "));
-  CHECK(found(url + "?api_key={env:KEY}', headers: {Idempotency-Key: '{id}', X-Key: {env: KEY}}, "
-                    "body: {token: BTC, password: '{file:p}', client_token: '{id}'}}",
-              "  stop: [{command: [sh, -c, 'cli --password \"$P\" --cookie node/regtest/.cookie "
-              "--secret /run/s --password-file p --no-password db --private-key k.pem --secret "
-              "a/b'], for_ms: 0}]")
-            .empty());
-}
-
 TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the file's secrets") {
   const runtime::test::TemporaryFolder folder;
   const std::string cookie = (folder / "cookie").string();
   std::ofstream(cookie) << "user:NodeSesame";
   ::setenv("PAYMENT_TEST_SECRET", "Bearer HeaderSesame", 1);
-  const ScriptedServer server(
-      always(200, R"({"error":"tried HeaderSesame, UrlSesame and NodeSesame"})"));
+  const ScriptedServer server(always(200, R"({"error":"tried HeaderSesame and NodeSesame"})"));
   Client client(experiment_with(
-      "{url: '" + server.url() +
-          "/{id}/{address}?apikey=UrlSesame', headers: {A: {env: PAYMENT_TEST_SECRET}}}",
+      "{url: '" + server.url() + "/{id}/{address}', headers: {A: {env: PAYMENT_TEST_SECRET}}}",
       "      status: {url: '" + server.url() + "/{id}/{address}/{amount_btc}', paid: {/a: 1}}",
       "rpc: 'http://n', cookie: " + cookie));
   const auto paid = client.pay();
@@ -205,7 +179,8 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
     REQUIRE(answer.ok());
     CHECK(answer->outcome == chaos::workload::ReplyOutcome::Unknown);
     CHECK(answer->state.empty());
-    CHECK(answer->problem == "tried ***, *** and ***");
+    CHECK(answer->problem.find("tried") == std::string::npos);
+    CHECK(chaos::unmasked(answer->problem) == "tried *** and ***");
   }
   CHECK(client.payer->accepted().empty());
   CHECK(server.requests().at(1).starts_with("GET /1/bc/0.00001500 "));
@@ -294,7 +269,7 @@ TEST_CASE("no error of the node or of a proxy before it is taken for a result") 
     chain.rpc = server.url();
     chain.cookie = (folder / "cookie").string();
     const auto result = NodeRpc(loop, chain).ask("m", json::array());
-    return result ? "a result" : result.error().message;
+    return result ? "a result" : chaos::unmasked(result.error().message);
   };
   CHECK(error(200, R"({"jsonrpc":"2.0","error":{"code":-8,"message":"No"},"id":1})") ==
         "m: No (-8)");

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/footprint.h"
@@ -201,10 +202,12 @@ TEST_CASE("an upgrade of several parts is one fault for each, in the order of th
 TEST_CASE("an approval shows and binds the commands of procedures and upgrades") {
   const std::string text = file_with("", kReshare);
   const auto locations = experiment::outline_of(parsed(text)).locations;
-  CHECK(locations.at(kProcedure) == "runs: reshare now");
+  CHECK(unmasked(locations.at(kProcedure)) == "runs: reshare now");
   CHECK_THAT(locations.at("a"), Contains("upgrade: signer-2"));
-  CHECK(evidence::govern::exploration_facts(parsed(text)).value().at("targets").back() ==
-        "(procedure reshare) (runs: reshare now)");
+  const std::string target =
+      evidence::govern::exploration_facts(parsed(text)).value().at("targets").back();
+  CHECK(with_masks_cut(target) == "(procedure reshare) (runs: reshare ***)");
+  CHECK(unmasked(target) == "(procedure reshare) (runs: reshare now)");
   for (const std::string word : {"now", "signer-2"}) {
     std::string changed = text;
     changed.replace(changed.find(word), word.size(), "other");

@@ -3,6 +3,7 @@
 
 #include <fstream>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/engine/kpi_watch.h"
 #include "chaos/engine/preflight.h"
 #include "chaos/experiment/experiment.h"
@@ -104,8 +105,8 @@ TEST_CASE("Prometheus' reason is shown, and no_data stands for NaN and for no se
     return reading;
   };
   const std::string error = R"({"status":"error","errorType":"bad_data","error":"no function"})";
-  CHECK(ask(400, error, ", no_data: 0").why == "answered 400: no function");
-  CHECK(ask(200, error, ", no_data: 0").why == "answered 200: no function");
+  CHECK(chaos::unmasked(ask(400, error, ", no_data: 0").why) == "answered 400: no function");
+  CHECK(chaos::unmasked(ask(200, error, ", no_data: 0").why) == "answered 200: no function");
   for (const std::string series : {"", R"({"metric":{},"value":[1,"NaN"]})"}) {
     const std::string body = R"({"data":{"resultType":"vector","result":[)" + series + "]}}";
     CHECK(ask(200, body, "").why.find("add `no_data: NUMBER`") != std::string::npos);
@@ -139,7 +140,7 @@ TEST_CASE("an address is well while it answers 2xx") {
   CHECK(watch.all_there().ok());
   status = 503;
   CHECK(loop.run_until([&] { return !watch.latest(0).value.has_value(); }, kStopTimeout));
-  CHECK(watch.latest(0).why == "answered 503: {}");
+  CHECK(chaos::unmasked(watch.latest(0).why) == "answered 503: {}");
   // And that stops a run, once it has lasted.
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   CHECK_FALSE(watch.broken(at(0)));
@@ -170,7 +171,7 @@ TEST_CASE("what must be in order before a run is looked at, and all that is not 
       "command: [sh, -c, 'echo no such table; exit 1']}]");
   CHECK(wrong.find("are required") != std::string::npos);
   CHECK(wrong.find("part payout") != std::string::npos);
-  CHECK(wrong.find("no such table") != std::string::npos);
+  CHECK(chaos::unmasked(wrong).find("no such table") != std::string::npos);
   check_refused("preflight: [{check: a backup restores}]", "needs a `command`");
   check_refused("preflight: [{check: disk, command: [df]}]", "another name");
 }

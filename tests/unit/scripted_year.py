@@ -109,7 +109,8 @@ class Year:
         return self.file["tests"][-1]
 
     def bundle(self, name, *words, code=0):
-        done = self.tool("bundle", name, "--key", "ada", "--web", "without-a-page", *words)
+        done = self.tool("bundle", name, "--key", "ada", "--web", "without-a-page", "--unmasked",
+                         *words)
         assert done.returncode == code, done.stdout
         return done.stdout
 

@@ -11,6 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/base/process/proc_files.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "tests/unit/runtime_fixture.h"
@@ -76,12 +77,12 @@ struct Caller {
     return [this](const Result<chaos::workload::Reply>& reply) {
       if (!reply) {
         CHECK(reply.error().not_sent == reply.error().message.starts_with("not sent: "));
-        return outcomes.push_back(reply.error().message);
+        return outcomes.push_back(chaos::unmasked(reply.error().message));
       }
       if (reply->outcome == chaos::workload::ReplyOutcome::Accepted)
-        return outcomes.push_back("accepted " + reply->handle);
+        return outcomes.push_back("accepted " + chaos::unmasked(reply->handle));
       const bool refused = reply->outcome == chaos::workload::ReplyOutcome::Refused;
-      outcomes.push_back((refused ? "refused " : "unknown ") + reply->problem);
+      outcomes.push_back((refused ? "refused " : "unknown ") + chaos::unmasked(reply->problem));
     };
   }
   void wait_until(const std::function<bool()>& done) {
@@ -492,7 +493,7 @@ TEST_CASE("a driver that stops reading takes bounded memory and time") {
 TEST_CASE("a driver that does not greet keeps the run from starting") {
   runtime::EventLoop loop;
   const auto error = [&](const std::string& script) {
-    return chaos::workload::open_client(loop, driver_plan(script)).error().message;
+    return chaos::unmasked(chaos::workload::open_client(loop, driver_plan(script)).error().message);
   };
   CHECK_THAT(error("echo no module, password=$0 >&2; exit 1"),
              Catch::EndsWith("no module, password=***"));

@@ -149,17 +149,6 @@ TEST_CASE("an approval of an exploration does not cover another start-up step") 
         basis_with("after_start: [{command: [b]}], "));
 }
 
-TEST_CASE("a password in the body of a status query keeps the file out of bundles") {
-  const auto with_password = [](const std::string& value) {
-    return secret_in_file(input_of(kShortPayout +
-                                   "  status: {url: /state, paid: {/paid: true},\n"
-                                   "           body: {id: \"{id}\", password: \"" +
-                                   value + "\"}}"));
-  };
-  CHECK(with_password("Sesame99").starts_with("line 8: "));
-  CHECK(with_password("{env:PASSWORD}").empty());
-}
-
 TEST_CASE("a short file has variables") {
   const std::string text = kShortPayout + "configuration: {n: 1}\nseed: \"${n}\"";
   CHECK(input_of(text).seed == 1);

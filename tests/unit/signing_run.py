@@ -253,7 +253,7 @@ def write(folder, files, schedule_hash, stopped=False):
     journal = {"format": "roulette-run", "version": 3, "title": "A signer", "status": "completed",
                "start": 1_700_000_000, "end": 1_700_000_012, "seed": 1, "duration_s": 10,
                "schedule_hash": schedule_hash, "interrupted": False, "interruption": "",
-               "problems": [], "unasked_exits": [], "memory_mb": {},
+               "problems": [], "unasked_exits": [], "memory_mb": {}, "masked": True,
                "records": {name: hashlib.sha256(text.encode()).hexdigest()
                            for name, text in files.items()}}
     if stopped:

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "chaos/base/signature/test_digest.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/engine/load/load.h"
 #include "chaos/engine/load/open_loop.h"
 #include "chaos/workload/signing/signer_client.h"
@@ -184,7 +185,7 @@ class SigningRun final : public signing::SigningWorkload {
   std::string first_error() {
     const Status first = first_operation(
         *load, [](const std::string&) {}, [] { return false; });
-    return first ? "" : first.error().message;
+    return first ? "" : chaos::unmasked(first.error().message);
   }
   void begin_load() {
     REQUIRE(first_error().empty());

@@ -1,5 +1,6 @@
 // Targets and probes on a signing quorum, and several such systems under one schedule.
 #include "chaos/experiment/system_faults.h"
+#include "chaos/base/text/masks.h"
 
 #include <catch2/catch.hpp>
 
@@ -190,7 +191,7 @@ TEST_CASE("the leader is the part that the system names, and is never guessed") 
   const json by_id{{"field", "/id"}, {"names", {{"7", "m3"}}}};
   CHECK(leader("m2", json::object()) == "m2");
   CHECK(leader(R"({"id": 7})", by_id) == "m3");
-  CHECK_THAT(leader(R"({"id": 8})", by_id), Catch::Contains("'8' names no part"));
+  CHECK_THAT(chaos::unmasked(leader(R"({"id": 8})", by_id)), Catch::Contains("'8' names no part"));
   CHECK_THAT(leader(R"({"id": "m1"})", by_id), Catch::Contains("names no part"));
   CHECK_THAT(leader(R"({"id": null})", by_id), Catch::Contains("neither text nor"));
   CHECK_THAT(leader("electing", by_id), Catch::Contains("not JSON"));

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/cluster/target/relay.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/targets/system/capabilities.h"
@@ -267,7 +268,7 @@ TEST_CASE("a part that dies without a fault is reported with its log, and one th
   CHECK(health.deaths.size() == (is_hit ? 0U : 1U));
   CHECK(health.fatal_death.empty() == is_hit);
   CHECK(run.state.part_records.has_value() != is_hit);
-  CHECK((health.fatal_death.find("disk full") == std::string::npos) == is_hit);
+  CHECK((chaos::unmasked(health.fatal_death).find("disk full") == std::string::npos) == is_hit);
   CHECK(health.fatal_death.find("Sesame99") == std::string::npos);
   CHECK(health.fatal_death.find('\x1b') == std::string::npos);
 }

@@ -207,7 +207,7 @@ class DoctoredExploration(ResealedExploration):
         key.write_text("-----BEGIN {0}-----\n{1}\n-----END {0}-----\n".format(
             "PRIVATE KEY", base64.b64encode(PKCS8_START + FORGER_SEED).decode()))
         key.chmod(0o600)
-        return self.call(code, "bundle", folder, "--key", key, "--out", self.path)
+        return self.call(code, "bundle", folder, "--key", key, "--out", self.path, "--unmasked")
 
     def accepted(self, verdict: str, exit_code: int = 0) -> List[str]:
         """Returns the lines of `roulette verify`."""

@@ -14,10 +14,10 @@
 #include "chaos/base/attestation/key_file.h"
 #include "chaos/base/attestation/memory_bio.h"
 #include "chaos/base/attestation/wipe_on_exit.h"
+#include "chaos/base/text/configuration_folder.h"
 #include "common/base/freed_by.h"
 #include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
-#include "common/runtime/environment.h"
 
 namespace roulette::chaos::inline base {
 namespace {
@@ -70,15 +70,9 @@ Status place_new_file(const fs::path& path, const fs::path& own, ByteSpan conten
 }  // namespace
 
 Result<fs::path> default_key_path() {
-  const auto config = runtime::environment_folder("XDG_CONFIG_HOME");
-  const auto home = runtime::environment_folder("HOME");
-  fs::path base;
-  if (config) base = *config;
-  else if (home) base = *home / ".config";
-  else
-    return Error{ErrorKind::Preflight,
-                 "neither HOME nor XDG_CONFIG_HOME is set: name the key's file with --key"};
-  return base / "quorum-roulette" / "operator.pem";
+  if (const auto folder = configuration_folder()) return *folder / kOperatorKeyFile;
+  return Error{ErrorKind::Preflight,
+               "neither HOME nor XDG_CONFIG_HOME is set: name the key's file with --key"};
 }
 
 Result<OperatorKey> make_operator_key(const fs::path& path, EntropySource& entropy) {

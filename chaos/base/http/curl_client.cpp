@@ -20,6 +20,7 @@
 #include "chaos/base/http/carried_route.h"
 #include "chaos/base/signature/certificates.h"
 #include "chaos/base/signature/containers.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/shallow_json.h"
 #include "common/base/freed_by.h"
 #include "common/base/strings.h"
@@ -296,7 +297,9 @@ std::string failure_of(const Transfer& transfer, CURLcode code) {
   if (code == CURLE_PROXY) return route_failure(transfer.easy.get());
   std::string text =
       transfer.curl_error[0] != 0 ? transfer.curl_error.data() : curl_easy_strerror(code);
-  // It can quote the server, and goes into records and onto terminals.
+  if (code == CURLE_HTTP2 || code == CURLE_HTTP2_STREAM || code == CURLE_WEIRD_SERVER_REPLY)
+    return std::string(curl_easy_strerror(code)) + ": " + masked(text);  // it can quote a header
+  // It can quote a certificate, and goes into records and onto terminals.
   std::ranges::replace_if(
       text, [](unsigned char c) { return c < 0x20 || c > 0x7e; }, '?');
   return text;

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "chaos/base/http/found_cookie.h"
-#include "chaos/base/text/secret_text.h"
 #include "common/base/base64.h"
 #include "common/base/saved_text.h"
 #include "common/base/strings.h"
@@ -62,8 +61,8 @@ Error unreadable(const std::string& what) {
 
 // People write the secret itself where its source is asked for. Such a text is not quoted.
 Result<std::string> read_source(const HeaderValue& source) {
-  const bool may_be_secret =
-      source.value.find(':') != std::string::npos || without_secrets(source.value) != source.value;
+  const bool may_be_secret = source.value.find_first_of(":= ") != std::string::npos ||
+                             source.value.starts_with("eyJ");  // a JSON web token
   if (source.from == HeaderValue::From::Environment) {
     if (const auto found = runtime::environment_value(source.value)) return *found;
     return unreadable(may_be_secret
@@ -295,8 +294,6 @@ Result<FilledRequest> render(const RequestTemplate& request, const RequestValues
                                               : filler.json_body(request.body);
   }
   if (filler.error) return *filler.error;
-  for (const std::string& written : named_secrets(request.url + "\n" + request.body))
-    filler.keep(written);
   return FilledRequest{std::move(out), std::move(filler.secrets)};
 }
 

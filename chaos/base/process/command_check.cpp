@@ -73,7 +73,7 @@ Status check_sudo(const CommandWords& options, const CommandWords& command) {
   question.insert(question.end(), command.begin(), command.end());
   const ProgramOutput answer = program_output(question, kSudoLimit, Stderr::Keep);
   if (answer.succeeded() || !answer.failure.empty()) return {};
-  const std::string said = quoted_output(answer.text, 1, command);
+  const std::string said = quoted_output(answer.text, 1);
   return Error{ErrorKind::Preflight, "sudo does not allow " + quoted_command({command.front()}) +
                                          " without a password" +
                                          (said.empty() ? "" : " (" + said + ")") +

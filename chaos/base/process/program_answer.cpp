@@ -112,7 +112,7 @@ ProgramOutput program_output(std::vector<std::string> words, Duration limit, Std
 Result<std::string> program_answer(const std::vector<std::string>& words, Duration limit) {
   const ProgramOutput out = program_output(words, limit, Stderr::Keep);
   if (out.succeeded()) return out.text;
-  std::string why = out.failure.empty() ? quoted_output(out.text, 1, words) : out.failure;
+  std::string why = out.failure.empty() ? quoted_output(out.text, 1) : out.failure;
   if (why.empty()) why = "it failed: it " + exit_in_words(out.wait_status);
   return Error{ErrorKind::Preflight, quoted_command({words[0]}) + ": " + why};
 }

@@ -1,8 +1,6 @@
-// Output and command lines of users' programs, made safe to quote in an error message.
+// Output and command lines of users' programs, as a message or a record may quote them.
 //
-// Invariant: the result is one line of bounded length without control characters. Secrets are
-// recognised by their usual shapes and by the names beside them; a secret that looks like an
-// ordinary word, and has no such name in the text, the command or the environment, is not.
+// Invariant: output and arguments are masked (masks.h). Their text is one line of bounded length.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +9,11 @@
 
 namespace roulette::chaos::inline base {
 
-// The words joined by spaces, with *** in place of secrets.
+// The program, and a mask for its arguments.
 [[nodiscard]] std::string quoted_command(const std::vector<std::string>& command);
-// The last `lines` lines that `command` wrote, joined by " | ".
-[[nodiscard]] std::string quoted_output(const std::string& text, std::size_t lines,
-                                        const std::vector<std::string>& command);
+// A mask for the last `lines` lines, joined by " | ".
+[[nodiscard]] std::string quoted_output(const std::string& text, std::size_t lines);
 // The same of the file `log` from byte `offset` on; empty where it has nothing there.
-[[nodiscard]] std::string quoted_log(const std::string& log, std::uintmax_t offset,
-                                     const std::vector<std::string>& command);
+[[nodiscard]] std::string quoted_log(const std::string& log, std::uintmax_t offset);
 
 }  // namespace roulette::chaos::inline base

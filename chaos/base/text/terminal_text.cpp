@@ -10,6 +10,7 @@
 
 #include <unistd.h>
 
+#include "chaos/base/text/masks.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
 #include "common/base/utf8.h"
@@ -81,7 +82,8 @@ class FilteredOutput final : public std::streambuf {
   int sync() override { return std::fflush(file_); }
 
   bool write_filtered(std::string_view text) {
-    const std::string all = unfinished_.append(text);
+    // A command's result goes to stdout, from where it is passed on.
+    const std::string all = unfinished_.append(fd_ == STDERR_FILENO ? unmasked(text) : text);
     std::string_view rest = all;
     std::string out;
     while (!rest.empty() && !is_unfinished(rest)) move_character(rest, true, out);

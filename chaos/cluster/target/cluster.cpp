@@ -11,6 +11,7 @@
 #include "chaos/base/process/software.h"
 #include "chaos/base/regtest/block_pace.h"
 #include "chaos/base/regtest/node.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/target/cluster_files.h"
 #include "chaos/cluster/target/cluster_folder.h"
@@ -193,7 +194,7 @@ struct Cluster::State {
       while (std::getline(file, line)) {
         if (!line.empty()) last = line;
       }
-      if (!last.empty()) return "; last log line: " + last;
+      if (!last.empty()) return "; last log line: " + masked(last);
     }
     return "";
   }

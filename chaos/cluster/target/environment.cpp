@@ -8,6 +8,7 @@
 
 #include "chaos/base/files/sync_time.h"
 #include "chaos/base/process/outside_program.h"
+#include "chaos/base/text/masks.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
 #include "common/runtime/durable_file.h"
@@ -67,7 +68,7 @@ std::string describe_environment(const Binaries& binaries, const std::string& fo
              {"roulette-ledger", program({binaries.ledger})},
              {"etcd", etcd_program(binaries)},
              {"bitcoind", program(binaries.bitcoind)}}}};
-  if (!binaries.guest_signer.empty()) out["guest_signer"] = binaries.guest_signer;
+  if (!binaries.guest_signer.empty()) out["guest_signer"] = masked(binaries.guest_signer);
   out.update(machine(folder));
   return out.dump(2) + "\n";
 }

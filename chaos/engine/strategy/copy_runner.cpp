@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/json_text.h"
 #include "common/json/json.h"
@@ -51,11 +52,13 @@ void report_result(const RunResult& run) {
   } else {
     out["kind"] = static_cast<std::uint64_t>(run.end.error().kind);
     out["error"] = run.end.error().message;
+    out["mask_texts"] = masks_in(run.end.error().message);
   }
   ContainedProcess::report(json_line(out));
 }
 
 Result<RunEnd> reported_end(const json& report) {
+  learn_masks(string_member(report, "mask_texts"));
   if (report.contains("error"))
     return Error{static_cast<ErrorKind>(unsigned_member(report, "kind")),
                  string_member(report, "error")};

@@ -12,6 +12,7 @@
 #include "chaos/evidence/govern/lever.h"
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/short_form.h"
@@ -199,7 +200,7 @@ Result<std::optional<YamlDocument>> in_stack_format(const std::string& path,
 
 Result<Experiment> load_with_stack(const std::string& path, const experiment::Variables& variables,
                                    const RunOptions& options) {
-  const Result<std::string> text = experiment::read_input_file(path);
+  const Result<std::string> text = experiment::read_experiment_file(path);
   if (!text) return text.error();
   const Result<std::optional<YamlDocument>> inner = in_stack_format(path, *text, variables);
   if (!inner) return inner.error();

@@ -15,6 +15,7 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/process/command_check.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/engine/kpi_watch.h"
 #include "chaos/engine/preflight.h"
@@ -55,7 +56,7 @@ class Problems {
 };
 
 void print_line(const std::string& line) {
-  std::cout << line << "\n";
+  std::cout << unmasked(line) << "\n";
 }
 
 // That folder if it exists, else the one in which it would be made. `flag` names it.
@@ -130,7 +131,7 @@ Status check_stop_rules(const experiment::Experiment& experiment,
       problems.add(check_command("stop rule", rule.command));
       continue;
     }
-    const std::string name = "stop rule " + quoted_command({rule.metric_text()});
+    const std::string name = "stop rule " + rule.metric_text();
     const KpiReading now = ask_once(rule);
     if (now.value)
       print_line(name + ": answers");

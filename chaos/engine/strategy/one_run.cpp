@@ -67,8 +67,6 @@ Result<experiment::Experiment> experiment_of(const std::string& path, const RunO
   }
   if (const Status sendable = experiment::check_requests(*experiment); !sendable)
     return sendable.error();
-  if (const std::string secret = experiment::secret_in_file(*experiment); !secret.empty())
-    std::cerr << "warning: " << path << ", " << secret << ". The run cannot be bundled\n";
   if (options.seed) experiment->seed = *options.seed;
   if (options.duration_s) experiment->workload.duration_s = *options.duration_s;
   if (experiment->workload.duration_s <= experiment->workload.undisturbed_s) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/chosen_plan.h"
@@ -15,6 +16,7 @@
 #include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/evidence/govern/search_plan.h"
 #include "chaos/experiment/approval_note.h"
+#include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/sequence_text.h"
@@ -31,8 +33,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr char kPlansFolder[] = "plans";  // the text of each planned experiment, by its SHA-256
+constexpr char kPlansFolder[] = "plans";  // each planned file, by the SHA-256 of its masked text
 constexpr std::size_t kMostExperimentBytes = 4 << 20;
+
+std::string recorded_digest(const std::string& text) {
+  return to_hex(crypto::sha256(as_bytes(experiment::masked_file(text))));
+}
 
 Result<json> steps_of(const experiment::Experiment& experiment) {
   const auto stairs = escalation::staircase_of(experiment);
@@ -41,8 +47,7 @@ Result<json> steps_of(const experiment::Experiment& experiment) {
   for (const escalation::Disturbance& step : stairs->steps) {
     const auto one = search_step(experiment, step);
     if (!one) return one.error();
-    out.push_back({{"disturbance", describe(step)},
-                   {"experiment", to_hex(crypto::sha256(as_bytes(one->text)))}});
+    out.push_back({{"disturbance", describe(step)}, {"experiment", recorded_digest(one->text)}});
   }
   return out;
 }
@@ -163,16 +168,15 @@ Result<experiment::Experiment> search_step(const experiment::Experiment& experim
 
 Result<json> planned(const fs::path& folder, const experiment::Experiment& experiment,
                      PlanKind kind) {
-  Result<json> facts = facts_of(experiment, kind);
-  if (!facts) return facts;
   // A wrong name makes no folder.
   if (const auto log = evidence::govern::log_text(folder); !log) return log.error();
-  const fs::path plans = folder / kPlansFolder;
-  Status kept = runtime::create_folder_durably(plans);
+  Status kept = keep_mask_key(folder / evidence::govern::kPlansMaskKey, 0640);
+  Result<json> facts = facts_of(experiment, kind);
+  if (!facts) return facts;
+  const std::string name = facts->at("experiment").get<std::string>() + ".yaml";
   if (kept)
     kept =
-        runtime::write_file_durably(plans / (facts->at("experiment").get<std::string>() + ".yaml"),
-                                    as_bytes(experiment.text), 0664);
+        runtime::write_file_durably(folder / kPlansFolder / name, as_bytes(experiment.text), 0664);
   if (!kept) return Error{ErrorKind::Preflight, kept.error().message};
   return facts;
 }
@@ -183,8 +187,11 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   const fs::path path = folder / kPlansFolder / (digest + ".yaml");
   const auto text = runtime::read_whole_file(path, kMostExperimentBytes);
   if (!text) return Error{ErrorKind::Preflight, text.error().message};
-  if (to_hex(crypto::sha256(*text)) != digest)
-    return Error{ErrorKind::Preflight, path.string() + " is not the planned experiment (SHA-256)"};
+  adopt_mask_key(folder / evidence::govern::kPlansMaskKey);
+  if (recorded_digest(std::string(text->begin(), text->end())) != digest)
+    return Error{ErrorKind::Preflight, path.string() +
+                                           " is not the planned experiment (SHA-256), or it was "
+                                           "planned before version 0.4.0: plan it again"};
   Result<experiment::Experiment> experiment =
       experiment::parse_experiment(std::string(text->begin(), text->end()), path.string());
   if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
@@ -206,7 +213,7 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   std::string out = "  Experiment file: " + path.string() + "\n";
   if (experiment->system) {
     for (const std::string& sentence : experiment::start_sentences(experiment->system->parts))
-      out += "  Start-up: " + sentence + "\n";
+      out += "  Start-up: " + unmasked(sentence) + "\n";
     out += approval_note_line(*experiment->system);
   }
   if (kind == PlanKind::Exploration)

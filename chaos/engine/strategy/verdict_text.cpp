@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "chaos/base/text/cleanup.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/base/text/words.h"
 #include "chaos/base/text/wrapped_text.h"
@@ -19,7 +20,8 @@ namespace {
 
 class VerdictLines {
  public:
-  explicit VerdictLines(std::optional<std::size_t> columns) : columns_(columns) {}
+  VerdictLines(std::optional<std::size_t> columns, std::string run_dir)
+      : columns_(columns), run_dir_(std::move(run_dir)) {}
 
   // A row of a table or a command to copy, which must stay in one piece.
   void row(const std::string& line) { text_ += line + "\n"; }
@@ -27,7 +29,8 @@ class VerdictLines {
     after(std::string(indent, ' '), line);
   }
   // Further lines of `line` begin below its first word.
-  void after(const std::string& head, const std::string& line) {
+  void after(const std::string& head, const std::string& masked_line) {
+    const std::string line = unmasked(masked_line, run_dir_);
     if (!columns_) return row(head + line);
     text_ += head + wrapped_text("", line, head.size(), *columns_).substr(head.size());
   }
@@ -39,7 +42,7 @@ class VerdictLines {
 
  private:
   std::optional<std::size_t> columns_;
-  std::string text_;
+  std::string run_dir_, text_;
 };
 
 bool is_in_a_reason(const judge::Verdict& verdict, const std::string& text) {
@@ -153,7 +156,7 @@ std::string milliseconds_text(double ms) {
 
 VerdictText verdict_text(const judge::Verdict& verdict, const std::string& run_dir,
                          const std::string& program, std::optional<std::size_t> columns) {
-  VerdictLines details(columns), closing(columns);
+  VerdictLines details(columns, run_dir), closing(columns, run_dir);
   details.row("");
   add_invariants(verdict, details);
   add_figures(verdict, details);

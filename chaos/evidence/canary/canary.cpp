@@ -12,11 +12,13 @@
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/exit_code.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/evidence/canary/canary_folder.h"
 #include "chaos/evidence/canary/canary_metrics.h"
 #include "chaos/evidence/canary/segment_check.h"
 #include "chaos/evidence/canary/webhook.h"
+#include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/registry.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/process.h"
@@ -129,7 +131,11 @@ class Canary {
   }
 
   Status run_segment() {
-    const auto link = folder_->begin(to_hex(crypto::sha256(as_bytes(plan_.experiment_text))));
+    // With another mask key, the experiment would seem to have changed.
+    if (Status kept = keep_mask_key(root_ / experiment::kMaskKeyFile); !kept) return kept;
+    ::setenv(kMaskKeyVariable, (root_ / experiment::kMaskKeyFile).c_str(), 1);
+    const std::string file = experiment::masked_file(plan_.experiment_text);
+    const auto link = folder_->begin(to_hex(crypto::sha256(as_bytes(file))));
     if (!link) return link.error();
     latest_ = *link;
     metrics_.began(*link);

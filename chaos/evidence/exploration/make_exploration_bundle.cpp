@@ -6,7 +6,6 @@
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/seal.h"
-#include "chaos/experiment/request_checks.h"
 #include "chaos/judge/run_journal.h"
 
 namespace roulette::chaos::evidence {
@@ -43,10 +42,6 @@ Status check_no_failure_left_out(const fs::path& folder, const explore::Explorat
 Result<RunFiles> outer_files(const fs::path& folder, const explore::Exploration& exploration) {
   const auto explored = experiment::load_experiment((folder / kExploredFile).string());
   if (!explored) return refusal(folder, explored.error().message);
-  if (const std::string secret = experiment::secret_in_file(*explored); !secret.empty())
-    return refusal(folder, std::string(kExploredFile) + ", " + secret +
-                               ". Every reader of the bundle would see it: remove it and explore "
-                               "again");
   auto views = exploration_views(exploration, *explored);
   if (!views) return refusal(folder, views.error().message);
   RunFiles files(bundle_folder(folder.string(), kLongestName), std::move(views).value());

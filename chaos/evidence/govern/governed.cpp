@@ -7,8 +7,10 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/text/exit_code.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/lever.h"
+#include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/evidence/govern/requirement.h"
 #include "common/runtime/environment.h"
 
@@ -56,7 +58,9 @@ Result<std::optional<std::string>> folder_to_obey(const std::string& flag,
     if (!own) return own.error();
     if (const auto& one = *own) required->push_back(*one);
   }
-  return folder_meeting(*required, named_folder(flag));
+  auto folder = folder_meeting(*required, named_folder(flag));
+  if (folder && *folder) adopt_mask_key(fs::path(folder->value_or("")) / kPlansMaskKey);
+  return folder;
 }
 
 Result<Actor> actor_in(const std::string& folder, const std::string& key) {

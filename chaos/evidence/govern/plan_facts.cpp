@@ -12,6 +12,7 @@
 #include "chaos/evidence/govern/exploration_plan.h"
 #include "chaos/evidence/govern/search_plan.h"
 #include "chaos/experiment/footprint.h"
+#include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/workload_kind.h"
@@ -34,6 +35,16 @@ std::string machine() {
 // The rules fix which facts a plan has, but not their types.
 std::string text_of(const json& value) {
   return value.is_string() ? value.get<std::string>() : value.dump();
+}
+
+// The audit log goes into bundles, so it has only what the masked file gives.
+experiment::Experiment as_recorded(const experiment::Experiment& original) {
+  const std::string text = experiment::masked_file(original.text);
+  if (text == original.text) return original;
+  experiment::Experiment out = experiment::parse_experiment(text, original.path).value();
+  out.seed = original.seed;
+  out.workload = original.workload;
+  return out;
 }
 
 json facts_with(const experiment::Experiment& experiment, const experiment::Schedule& schedule,
@@ -87,17 +98,18 @@ json plan_facts(const experiment::Experiment& experiment, const experiment::Sche
     for (const targets::Victim& victim : experiment::possible_victims(experiment, fault))
       victims.push_back(victim);
   }
-  return facts_with(experiment, schedule, victims);
+  return facts_with(as_recorded(experiment), schedule, victims);
 }
 
 json run_facts(const experiment::Experiment& experiment, const experiment::Schedule& schedule) {
   json facts = plan_facts(experiment, schedule);
-  if (json footprint = experiment::footprint_of(experiment); !footprint.is_null())
+  if (json footprint = experiment::footprint_of(as_recorded(experiment)); !footprint.is_null())
     facts[kFootprint] = std::move(footprint);
   return facts;
 }
 
-Result<json> exploration_facts(const experiment::Experiment& explored) {
+Result<json> exploration_facts(const experiment::Experiment& original) {
+  const experiment::Experiment explored = as_recorded(original);
   const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
   if (!scope) return scope.error();
   // The file's own faults are not run. Of those in the scope, only a probe can widen a limit.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/registry.h"
@@ -54,6 +55,18 @@ struct PartInBoth {
     return count(retest) < count(found);
   }
 };
+
+// The digits that name the key of its masks; empty if it has none.
+std::string mask_key_of(const json& value) {
+  const std::string text = json_line(value), cut = with_masks_cut(text);
+  const auto digits = std::ranges::mismatch(text, cut).in1;
+  return std::string(digits, text.end()).substr(0, kMaskKeyDigits);
+}
+
+// Masks of different keys, or a mask and a value, may stand for the same text.
+bool is_shown_to_differ(const json& was, const json& now) {
+  return was != now && (was.is_null() || now.is_null() || mask_key_of(was) == mask_key_of(now));
+}
 
 std::vector<PartInBoth> parts_in_both(const EvidenceRun& found, const EvidenceRun& retest) {
   const json was = plan_value(plan_object(found.setup), "/parts");
@@ -305,7 +318,7 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
     }
     for (const std::string& key : keys) {
       const std::string pointer = part_key_pointer(key);
-      if (plan_value(part.found, pointer) != plan_value(part.retest, pointer))
+      if (is_shown_to_differ(plan_value(part.found, pointer), plan_value(part.retest, pointer)))
         out.push_back("parts." + part.name + "." + key);
     }
   }

@@ -9,7 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/text/masks.h"
+#include "chaos/engine/folder/stored_experiment.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/experiment/masked_file.h"
+#include "chaos/experiment/yaml_input.h"
 #include "chaos/explore/closing.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/exploration_id.h"
@@ -31,7 +35,7 @@ constexpr char kStackFile[] = "stack";  // has the Stack::data_identity() of its
 Exploration new_exploration(const experiment::Experiment& explored) {
   Exploration out;
   out.title = explored.title;
-  out.experiment_sha256 = to_hex(crypto::sha256(as_bytes(explored.text)));
+  out.experiment_sha256 = to_hex(crypto::sha256(as_bytes(experiment::masked_file(explored.text))));
   out.programs_sha256 = programs_digest(*explored.system);
   out.seed = explored.seed;
   ByteArray<kIdHalfDigits / 2> random_half{};
@@ -83,9 +87,9 @@ struct EarlierExplorations {
   std::string difference;              // of `unfinished`
 };
 
-// Folder names begin with the time. Of the unfinished ones, the newest with the same title is
-// preferred, because an edited file usually keeps its title.
-EarlierExplorations earlier_explorations(const Exploration& wanted, const ExploreOptions& options) {
+// The newest first: their names begin with the time.
+std::vector<fs::path> exploration_folders(const ExploreOptions& options) {
+  if (!options.out_dir.empty()) return {options.out_dir};
   std::vector<fs::path> folders;
   std::error_code error;
   for (fs::directory_iterator i(options.runs_dir, error), end; !error && i != end;
@@ -94,10 +98,25 @@ EarlierExplorations earlier_explorations(const Exploration& wanted, const Explor
       folders.push_back(i->path());
   }
   std::ranges::sort(folders, std::ranges::greater{});
+  return folders;
+}
+
+// All runs of an exploration need the same masks, also if it is continued on another machine.
+void adopt_earlier_key(const experiment::Experiment& explored, const ExploreOptions& options) {
+  for (const fs::path& folder : exploration_folders(options)) {
+    const auto original = experiment::read_input_file(folder / experiment::kOriginalFile);
+    if (original && *original == explored.text) adopt_mask_key(folder / experiment::kMaskKeyFile);
+  }
+}
+
+// Of the unfinished ones, the newest with the same title is preferred, because an edited file
+// usually keeps its title.
+EarlierExplorations earlier_explorations(const Exploration& wanted, const ExploreOptions& options) {
+  std::error_code error;
   EarlierExplorations out;
   std::set<std::pair<std::string, std::uint64_t>> seen;  // only the newest of each is continued
   bool has_same_title = false;
-  for (const fs::path& folder : folders) {
+  for (const fs::path& folder : exploration_folders(options)) {
     const Result<Exploration> old = read_exploration(folder);
     if (!old || !seen.emplace(old->experiment_sha256, old->seed).second) continue;
     if (old->experiment_sha256 == wanted.experiment_sha256 && old->seed == wanted.seed)
@@ -120,8 +139,9 @@ Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration
   if (!path) return path.error();
   Result<runtime::FolderLock> lock = runtime::FolderLock::take(*path);
   if (!lock) return lock.error();
-  if (const Status kept = engine::write_files(*path, {{"experiment.yaml", explored.text}}); !kept)
-    return Error{ErrorKind::Preflight, kept.error().message};
+  Status stored = engine::store_experiment(*path, explored.text);
+  if (stored) stored = keep_mask_key(*path / experiment::kMaskKeyFile);
+  if (!stored) return Error{ErrorKind::Preflight, stored.error().message};
   const Result<std::string> stack = stack_identity(explored);
   if (!stack) return stack.error();
   if (const Status kept =
@@ -182,6 +202,7 @@ Status ExploreFolder::save() const {
 
 Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored,
                                           const ExploreOptions& options) {
+  adopt_earlier_key(explored, options);
   Exploration wanted = new_exploration(explored);
   const bool is_named = !options.out_dir.empty();
   std::error_code error;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "chaos/base/text/duration_text.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/engine/strategy/copy_runner.h"
 #include "chaos/engine/strategy/planned.h"
@@ -497,7 +498,7 @@ Result<int> ExploreStrategy::conclude() {
   }
   if (options_.json) std::cout << exploration_json(state_) << std::flush;
   std::ostream& screen = options_.json ? std::cerr : std::cout;
-  screen << "\n" << view::grid_text(state_, folder_.path, strength) << std::flush;
+  screen << "\n" << unmasked(view::grid_text(state_, folder_.path, strength)) << std::flush;
   print_next_steps();
   leave_copies(options_, folder_);
   if (explored_.stack && can_be_continued(state_, options_)) explored_.stack->keep();

@@ -155,7 +155,7 @@ class ProcedureRun final : public std::enable_shared_from_this<ProcedureRun> {
   }
 
   bool after_failure(const std::string& ending) {
-    const std::string said = quoted_log(log_, log_from_, words());
+    const std::string said = quoted_log(log_, log_from_);
     run_.facts.seen.texts[kSeenOutput] = said.empty() ? ending : said;
     if (step_.result != kKilled && !was_disturbed() &&
         (step_.result == kTimedOut || ++failures_[step_.program] >= plan_.attempts))

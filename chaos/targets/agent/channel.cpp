@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/targets/agent/limits.h"
 #include "chaos/targets/agent/link.h"
@@ -21,6 +22,7 @@ namespace {
 
 constexpr int kChannelTickMs = 100;
 constexpr const char* kConnectionClosed = "the connection was closed";
+constexpr const char* kMaskTexts = "mask_texts";  // a message before one that has masks
 
 }  // namespace
 
@@ -42,7 +44,9 @@ void Channel::wake() const {
 }
 
 void Channel::send(const json& message) {
-  const std::string line = message.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
+  std::string line = message.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
+  if (const std::string texts = masks_in(line); !texts.empty())
+    line.insert(0, json{{kMaskTexts, texts}}.dump() + "\n");
   const std::lock_guard lock(mutex_);
   if (!failure_.empty()) return;
   if (line.size() > kMaxLineBytes)
@@ -81,7 +85,10 @@ bool Channel::receive() {
     auto message = parse_shallow<json>(std::string_view(received_).substr(begin, end - begin));
     bool understood = message.is_object();
     try {
-      if (understood) handlers_.message(std::move(message));
+      if (message.contains(kMaskTexts))
+        learn_masks(message.at(kMaskTexts).get<std::string>());
+      else if (understood)
+        handlers_.message(std::move(message));
     } catch (const json::exception&) {
       understood = false;
     }

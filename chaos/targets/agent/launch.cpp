@@ -258,7 +258,7 @@ Status Launched::upload(const std::string& path) {
 }
 
 std::string Launched::complaint() const {
-  const std::string said = errors_ ? quoted_log(errors_.link(), 0, {}) : "";
+  const std::string said = errors_ ? quoted_log(errors_.link(), 0) : "";
   return said.empty() ? "" : " (" + said + ")";
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/base/http/carried_route.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/targets/compose/compose.schema.json.h"
 #include "chaos/targets/compose/docker_context.h"
@@ -117,8 +118,8 @@ std::vector<std::string> ComposePlan::destinations() const {
   for (const std::string& file : files) {
     // Not decoded: approvals name the hash of the bytes that Compose reads.
     const Result<Bytes> bytes = runtime::read_whole_file(file, kMostModelBytes);
-    out.push_back(file + (bytes ? " has SHA-256 " + short_digest({bytes->begin(), bytes->end()})
-                                : " is missing"));
+    const std::string digest = bytes ? short_digest({bytes->begin(), bytes->end()}) : "";
+    out.push_back(file + (bytes ? " has SHA-256 " + lasting_mask(digest) : " is missing"));
   }
   if (!shared.empty()) out.push_back("it shares " + joined(shared, ", "));
   if (!allowed.empty()) out.push_back("it may connect to " + joined(allowed, ", "));

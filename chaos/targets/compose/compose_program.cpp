@@ -83,7 +83,7 @@ Status ComposeProgram::run(const std::string& project, const std::vector<std::st
                            const std::function<void()>& meanwhile) const {
   const Status ran =
       run_compose({.argv = words(project, arguments), .output_path = log}, limit, meanwhile);
-  return ran ? ran : ran.error().with_remark(": " + quoted_log(log, 0, {}));
+  return ran ? ran : ran.error().with_remark(": " + quoted_log(log, 0));
 }
 
 Result<json> ComposeProgram::model(const std::string& project,
@@ -109,8 +109,8 @@ Result<json> ComposeProgram::model(const std::string& project,
       {.argv = words(project, arguments), .stdout_fd = output.get(), .stderr_fd = errors.get()},
       kComposeConfigLimit, [] {});
   if (!ran)
-    return Error{ErrorKind::Usage, files.front() + ": " + ran.error().message + ": " +
-                                       quoted_log(errors.link(), 0, {})};
+    return Error{ErrorKind::Usage,
+                 files.front() + ": " + ran.error().message + ": " + quoted_log(errors.link(), 0)};
   const Result<Bytes> text = runtime::read_whole_file(output.link(), kMostModelBytes);
   if (!text) return Error{ErrorKind::Usage, files.front() + ": " + text.error().message};
   json out = json::parse(ByteSpan(*text), nullptr, false);

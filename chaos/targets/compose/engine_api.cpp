@@ -10,6 +10,7 @@
 
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/text/quoted_output.h"
+#include "chaos/base/text/secret_text.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
@@ -21,14 +22,9 @@ constexpr int kHttpNotFound = 404;
 
 Error engine_refusal(const std::string& what, const runtime::HttpResponse& response) {
   const std::string message = string_member(json::parse(response.body, nullptr, false), "message");
-  return {ErrorKind::Preflight,
-          "the engine answers " + what + " with HTTP " + std::to_string(response.status) + ": " +
-              quoted_output(message.empty() ? response.body : message, 1, {})};
-}
-
-Result<ContainerFacts> take_inspected(const json& inspected) {
-  remember_container_secrets(inspected);
-  return read_container_facts(inspected);
+  return {ErrorKind::Preflight, "the engine answers " + what + " with HTTP " +
+                                    std::to_string(response.status) + ": " +
+                                    quoted_output(message.empty() ? response.body : message, 1)};
 }
 
 }  // namespace
@@ -83,14 +79,14 @@ Result<EngineFacts> EngineApi::facts() const {
     out.is_podman = out.is_podman || string_member(component, "Name") == "Podman Engine";
   for (const json& option : member_or_null(*info, "SecurityOptions"))
     out.is_rootless = out.is_rootless || option == json("name=rootless");
-  out.version = (out.is_podman ? "Podman " : "Docker ") +
-                quoted_output(string_member(*version, "Version"), 1, {});
+  out.version =
+      (out.is_podman ? "Podman " : "Docker ") + quoted_line(string_member(*version, "Version"));
   return out;
 }
 
 Result<ContainerFacts> EngineApi::container(const std::string& id) const {
   const Result<json> inspected = ask("GET", "/containers/" + id + "/json");
-  return inspected ? take_inspected(*inspected) : inspected.error();
+  return inspected ? read_container_facts(*inspected) : inspected.error();
 }
 
 Result<json> EngineApi::volume(const std::string& name) const {
@@ -119,7 +115,7 @@ Result<Containers> EngineApi::containers(const std::string& project) const {
     if (!response) return response.error();
     if (response->status == kHttpNotFound) continue;  // removed since
     if (response->status / 100 != 2) return engine_refusal("for a container", *response);
-    Result<ContainerFacts> read = take_inspected(json::parse(response->body, nullptr, false));
+    Result<ContainerFacts> read = read_container_facts(json::parse(response->body, nullptr, false));
     if (!read) return read.error();
     if (!read->is_one_off) out.push_back(std::move(read).value());
   }
@@ -142,8 +138,7 @@ Status EngineApi::check_health(const ContainerFacts& container) const {
   if (output->status / 100 == 2 && member_or_null(*ended, "Running") == false &&
       member_or_null(*ended, "ExitCode") == 0)
     return {};
-  const std::string said =
-      quoted_output(without_stream_frames(output->body), 1, container.health_check);
+  const std::string said = quoted_output(without_stream_frames(output->body), 1);
   return Error{ErrorKind::Preflight, failed + (said.empty() ? "" : ": " + said)};
 }
 
@@ -151,7 +146,7 @@ std::string EngineApi::log_end(const ContainerFacts& container) const {
   const auto log = send("GET", "/containers/" + container.id + "/logs?stdout=1&stderr=1&tail=" +
                                    std::to_string(kQuotedLogLines));
   if (!log || log->status / 100 != 2) return "";
-  const std::string said = quoted_output(without_stream_frames(log->body), kQuotedLogLines, {});
+  const std::string said = quoted_output(without_stream_frames(log->body), kQuotedLogLines);
   return said.empty() ? "" : "its log ends: " + said;
 }
 

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <utility>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
@@ -89,7 +90,8 @@ std::string destination_of(const HostPlan& host) {
   std::string out = settings["user"] + "@" + settings["hostname"] + ":" + settings["port"];
   if (settings.contains("proxyjump")) out += " through " + settings["proxyjump"];
   if (settings.contains("proxycommand"))  // it may hold a secret
-    out += " through the command with SHA-256 " + short_digest(settings["proxycommand"]);
+    out +=
+        " through the command with SHA-256 " + lasting_mask(short_digest(settings["proxycommand"]));
   return out;
 }
 

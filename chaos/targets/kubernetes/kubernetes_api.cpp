@@ -16,6 +16,7 @@
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/base/text/words.h"
 #include "chaos/targets/kubernetes/pod_facts.h"
@@ -158,7 +159,7 @@ class KubectlProxy final : public KubernetesApi {
                    answer.error().message + "; `kubectl config get-contexts` lists the contexts"};
     const std::string last_line = answer->substr(answer->rfind('\n') + 1);  // after any warnings
     if (last_line.empty()) return Error{ErrorKind::Preflight, "its cluster has no `server`"};
-    server_ = quoted_command({last_line});
+    server_ = quoted_line(without_url_secrets(last_line));
     server_has_path_ = has_url_path(last_line);
     return {};
   }
@@ -188,8 +189,8 @@ class KubectlProxy final : public KubernetesApi {
       std::error_code ignored;
       bound = std::filesystem::exists(socket_path(), ignored);  // it listens a moment later
       if (has_exited(kLookForProxyMs) || runtime::monotonic_us() >= until_us)
-        return Error{ErrorKind::Preflight, "`kubectl proxy` did not start: " +
-                                               quoted_log(proxy.output_path, 0, proxy.argv)};
+        return Error{ErrorKind::Preflight,
+                     "`kubectl proxy` did not start: " + quoted_log(proxy.output_path, 0)};
     }
     return {};
   }

@@ -492,7 +492,7 @@ class PodControl final : public PartControl,
         nullptr);
     request.timeout = kPodCallLimit;
     const Result<runtime::HttpResponse> log = curl_fetch(std::move(request));
-    return log && log->status == 200 ? quoted_output(log->body, kPodLogLines, {}) : "";
+    return log && log->status == 200 ? quoted_output(log->body, kPodLogLines) : "";
   }
 
   // The pod that was aimed at, then those that run, the one that has waited longest first.

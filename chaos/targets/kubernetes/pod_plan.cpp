@@ -146,7 +146,7 @@ std::string server_of(const KubernetesPlan& plan) {
   if (!output) return kNotConfigured;
   std::string server, authority;
   std::istringstream(*output) >> server >> authority;
-  return without_secrets(server) +
+  return without_url_secrets(server) +
          (authority.empty() ? "" : " with certificate authority " + short_digest(authority));
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "chaos/base/http/filled_request.h"
-#include "chaos/base/text/environment_secrets.h"
 #include "common/base/json_text.h"
 
 namespace roulette::chaos::targets::kubernetes {
@@ -15,18 +14,6 @@ constexpr int kPodWatchSeconds = 5, kPodWatchSecondsAfterFailure = 1;
 constexpr Duration kPodWatchLimit = seconds(2 * kPodWatchSeconds);
 constexpr Duration kPodWatchPause = milliseconds(20), kPodWatchRetry = milliseconds(500);
 constexpr int kHttpGone = 410;
-
-// Only the values that the pod itself states. No Secret or ConfigMap is read.
-void remember_pod_secrets(const json& pod) {
-  std::vector<std::string> environment;
-  for (const char* containers : {"/spec/containers", "/spec/initContainers"}) {
-    for (const json& container : api_field(pod, containers)) {
-      for (const json& one : api_field(container, "/env"))
-        environment.push_back(string_member(one, "name") + "=" + string_member(one, "value"));
-    }
-  }
-  remember_secrets_of(environment);
-}
 
 }  // namespace
 
@@ -120,7 +107,6 @@ void PodWatch::take_event(const json& event) {
 }
 
 void PodWatch::take_pod(const json& pod, bool deleted) {
-  remember_pod_secrets(pod);
   const PodFacts facts = pod_facts(pod, container_);
   const bool is_ours = query_.owner.empty() || facts.owner == query_.owner;
   if (is_ours) ends_.insert(facts.ends.begin(), facts.ends.end());

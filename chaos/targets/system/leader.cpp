@@ -70,7 +70,7 @@ Result<std::string> part_named_by(const Result<std::string>& text,
     return named->second;
   if (leader.names.empty() && std::ranges::count(parts, *said, &experiment::PartPlan::name) > 0)
     return said;
-  return no_leader("the answer '" + quoted_output(*said, 1, leader.command) +
+  return no_leader("the answer '" + quoted_output(*said, 1) +
                    "' names no part: map it to one under `leader.names`");
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "chaos/base/process/own_files.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/part_control.h"
 #include "chaos/targets/system/process/kill_hazard.h"
@@ -114,9 +115,9 @@ Status note_part(const experiment::PartPlan& part, const ProcessFacts& process,
                {"pid", process.pid},
                {"start_ticks", process.start_ticks},
                {"lineage", static_cast<std::uint64_t>(lineage)},
-               {"start", !start.empty() ? start
-                         : has_start    ? quoted_command(target.start_words)
-                                        : "as you do"}});
+               {"start", unmasked(!start.empty() ? start
+                                  : has_start    ? quoted_command(target.start_words)
+                                                 : "as you do")}});
   const std::string fresh = path->string() + ".new";
   {
     std::ofstream out(fresh, std::ios::trunc);

@@ -57,7 +57,7 @@ Software version_of(const experiment::VersionPlan& plan) {
   if (!plan.probe.declared) return {};
   const Result<std::string> version = probed_version(plan);
   if (version) return {{"version", "a probe", *version}};
-  return {{"version", "a probe", "", safe_message(version.error().message)}};
+  return {{"version", "a probe", "", version.error().message}};
 }
 
 Status check_version(const std::string& part, const Software& items) {

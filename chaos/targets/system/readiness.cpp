@@ -14,6 +14,7 @@
 #include "chaos/base/http/carried_route.h"
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/program_answer.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/quoted_output.h"
 #include "common/base/freed_by.h"
 #include "common/json/json.h"
@@ -86,8 +87,8 @@ Status probe_http(const experiment::ProbePlan& probe) {
   const Result<runtime::HttpResponse> response = fetch_probe(probe);
   const std::string why = response ? mismatch_of(probe, *response) : response.error().message;
   if (why.empty()) return {};
-  const std::string said = response ? quoted_output(response->body, 1, {}) : "";
-  return not_ready("GET " + quoted_command({probe.url}) + ": " + why +
+  const std::string said = response ? quoted_output(response->body, 1) : "";
+  return not_ready("GET " + masked_url(probe.url) + ": " + why +
                    (said.empty() ? "" : " (" + said + ")"));
 }
 

@@ -81,7 +81,7 @@ void StartSteps::collect(Instant now) {
 
 void StartSteps::fail(const std::string& why, Instant now) {
   const std::vector<std::string>& command = left_.front().command;
-  const std::string said = quoted_log(log_, log_from_, command);
+  const std::string said = quoted_log(log_, log_from_);
   failure_ = "its step " + quoted_command(command) + " " + why +
              (said.empty() ? "" : " and wrote: " + said);
   next_attempt_ = now + kStartStepPause;

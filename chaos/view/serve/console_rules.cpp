@@ -1,6 +1,7 @@
 // Acts under a governance folder's rules, asked for and signed in a browser: see rules.h.
 #include <ctime>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/govern/acts.h"
 #include "chaos/evidence/govern/chosen_plan.h"
@@ -170,7 +171,7 @@ Result<Rules::Act> Console::approval(std::uint64_t which, std::string& shown) {
   if (plan == plans.end()) return wrong("there is no plan " + std::to_string(which));
   const Result<std::string> schedule = options_.deeds.check(plan->second.facts);
   if (!schedule) return schedule.error();
-  shown = evidence::govern::plan_sentence(plan->second.facts) + "\n" + *schedule;
+  shown = unmasked(evidence::govern::plan_sentence(plan->second.facts)) + "\n" + *schedule;
   return Rules::Act{
       evidence::govern::acts::kApproved,
       evidence::govern::fixed_facts({{"plan", which}, {"plan_hash", to_hex(plan->second.hash)}})};

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/driver_calls.h"
@@ -90,9 +91,7 @@ class DriverClient final : public DriverCalls {
   pid_t pid() const override { return process_.pid(); }
   std::string problem() const override;
   bool broken() const override { return !failure_.empty(); }
-  std::string quote(const std::string& text) override {
-    return quoted_line(quoted_output(text, kQuotedErrorLines, driver_.command));
-  }
+  std::string quote(const std::string& text) override { return quoted_line(text); }
 
  private:
   std::string why_not_now() const;
@@ -132,8 +131,7 @@ Status DriverClient::start(const std::string& log) {
          " s: it must print and flush the first line of docs/guides/requests.md");
   }
   if (!broken()) return {};
-  const std::string said =
-      quoted_output(process_.last_errors(), kQuotedErrorLines, driver_.command);
+  const std::string said = quoted_output(process_.last_errors(), kQuotedErrorLines);
   return Error{ErrorKind::Preflight, failure_ + (said.empty() ? "" : "; its last output: " + said)};
 }
 
@@ -218,12 +216,12 @@ void DriverClient::on_answer(json& answer) {
   reply.outcome = reply_outcome_of(member(answer, "outcome")).value_or(ReplyOutcome::Unknown);
   if (const std::optional<std::string> handle = id_text(member(answer, "handle"))) {
     if (keeps_handles_) handles_.emplace(call.key, member(answer, "handle"));
-    reply.handle = quote(*handle);
+    reply.handle = masked(quote(*handle));
   }
   if (reply.outcome != ReplyOutcome::Accepted) {
     const json& error = member(answer, "error");
     reply.problem =
-        error.is_string() ? quote(error.get<std::string>()) : "the driver gave no reason";
+        error.is_string() ? masked(quote(error.get<std::string>())) : "the driver gave no reason";
   }
   reply.result = std::move(answer["result"]);
   call.done(reply);

@@ -10,6 +10,7 @@
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/http/redirects.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_error.h"
@@ -320,7 +321,7 @@ void HttpSteps::finish(Attempt& attempt, Result<Reply> reply) {
   }
   if (const auto handle = attempt.values.find(handle_name_);
       reply && handle != attempt.values.end())
-    reply->handle = quote(handle->second);
+    reply->handle = masked(quote(handle->second));
   const Replied done = std::move(attempt.done);
   attempts_.erase(&attempt);
   done(reply);

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "chaos/base/text/environment_secrets.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/secret_text.h"
 #include "common/json/json.h"
 
@@ -60,12 +60,11 @@ std::string error_text(const runtime::HttpResponse& response,
   if (response.status / 100 == 3 && !location.empty())
     text = "a redirect, which is not followed, to " +
            std::string(location.substr(0, location.find('?')));
-  const std::vector<std::string> known = with_environment_secrets(secrets);
   if (text.empty()) {
-    text = without_secrets(response.body.substr(0, kMaxPlainTextBytes), known);
+    text = response.body.substr(0, kMaxPlainTextBytes);
     if (text.starts_with('<')) text = without_tags(text);
   }
-  text = quoted_line(std::move(text), known);
+  text = masked(quoted_line(std::move(text), secrets));
   return text.empty() ? "the response has no text" : text;
 }
 

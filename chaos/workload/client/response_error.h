@@ -13,7 +13,7 @@ namespace roulette::chaos::workload {
 using Words = std::initializer_list<std::string_view>;
 // "errorCode", "error_code" and "ErrorCode" are one name.
 [[nodiscard]] bool is_one_of(std::string_view text, Words words);
-// The server's own words, as quoted_line() makes them; never empty.
+// A mask (masks.h) for the server's own words; never empty.
 [[nodiscard]] std::string error_text(const runtime::HttpResponse& response,
                                      const std::vector<std::string>& secrets);
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "chaos/base/text/secret_text.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/node_rpc.h"
@@ -92,7 +92,7 @@ Status BitcoinNode::open(Duration limit) {
     [[maybe_unused]] const bool early = loop_.run_until([] { return false; }, kAskNodeAgain);
     info = rpc_.ask("getblockchaininfo", json::array());
   }
-  const std::string node = "the node at " + without_secrets(plan_.rpc);
+  const std::string node = "the node at " + masked_url(plan_.rpc);
   if (!info) return Error{ErrorKind::Preflight, node + " does not answer: " + info.error().message};
   const std::string network = info->value("chain", "none");
   if (network != "regtest") {

@@ -6,7 +6,6 @@
 #include <memory>
 #include <string_view>
 
-#include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/workload/payments/chain_control.h"
@@ -134,8 +133,7 @@ bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
 
 std::map<std::string, std::string> PayoutPlan::own_targets() const {
   std::map<std::string, std::string> out{
-      {kChainVictim,
-       (chain.driver ? "development node at " : "regtest node at ") + without_secrets(chain.rpc)}};
+      {kChainVictim, (chain.driver ? "development node at " : "regtest node at ") + chain.rpc}};
   if (payment.customers) out[kCustomersVictim] = "new customers of the service";
   return out;
 }

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "chaos/base/process/command_check.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/base/text/quoted_output.h"
-#include "chaos/base/text/secret_text.h"
 #include "chaos/record/system_files.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/payments/answer_hold.h"
@@ -140,7 +140,7 @@ class SystemPayments final : public Workload,
   bool is_witness(const targets::Part& part) const override;
   std::string why_no_faults() const override { return "no payment reached this chain"; }
   std::map<std::string, std::string> environment() const override {
-    return {{"chain", without_secrets(plan_.chain.rpc)}};
+    return {{"chain", masked_url(plan_.chain.rpc)}};
   }
   void before_fault() override;
   void before_witness_ends(const std::string& part) override;
@@ -251,7 +251,7 @@ Status SystemPayments::open_by_driver(const targets::Say& say, Duration limit) {
 void SystemPayments::keep_chain(std::unique_ptr<ChainNode> node, const std::string& network,
                                 const targets::Say& say) {
   chain_ = std::make_unique<MinedChain>(std::move(node), milliseconds(plan_.chain.mine_every_ms));
-  say("chain: " + network + " at " + without_secrets(plan_.chain.rpc) + ", block " +
+  say("chain: " + network + " at " + masked_url(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));
 }
 
@@ -710,13 +710,13 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
     return "the run would start a regtest node in " + node->folder + ", at " + node->rpc;
   }
   if (targets::is_started_by_run(system, experiment::address_of_url(plan.chain.rpc)))
-    return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
+    return masked_url(plan.chain.rpc) + ", of a part that would be started";
   if (targets::is_beyond_dry_run(plan.chain.rpc))
-    return quoted_command({plan.chain.rpc}) + targets::kNeedsAgent;
+    return masked_url(plan.chain.rpc) + targets::kNeedsAgent;
   const auto chain = open_bitcoin_node(plan.chain, {});
   if (!chain) return chain.error();
   if (const Status valid = WalletAddresses(plan).check_descriptors(); !valid) return valid.error();
-  return "regtest at " + quoted_command({plan.chain.rpc}) + ", block " +
+  return "regtest at " + masked_url(plan.chain.rpc) + ", block " +
          std::to_string((*chain)->start().height);
 }
 

@@ -9,8 +9,7 @@
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
-#include "chaos/base/text/environment_secrets.h"
-#include "chaos/base/text/secret_text.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/messages/driver_message.h"
 #include "common/base/base64.h"
@@ -22,7 +21,6 @@ namespace {
 constexpr std::size_t kMostSignatureBytes = 96;
 constexpr std::size_t kMostCommitments = 200;  // two for each of the most members
 constexpr std::size_t kMostCommitmentBytes = 130;
-constexpr std::size_t kMostQuoted = 160;
 
 // Null if there is no such value, or if it is empty.
 const json* value_at(const json& document, const json::json_pointer& pointer) {
@@ -94,8 +92,8 @@ SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const Signing
                             [](const std::string& pointer) { return "\"" + pointer + "\""; })),
       key_(std::move(key)),
       check_(key_, plan),
-      has_driver_(plan.client.driver.has_value()) {
-  keep_readable(plan.member_error);
+      has_driver_(plan.client.driver.has_value()),
+      member_error_(plan.member_error) {
   for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
   if (plan.form && !plan.form->recovery_id_at.empty())
     recovery_id_at_.emplace(plan.form->recovery_id_at);
@@ -124,7 +122,8 @@ Answer SignerClient::answer_of(const Reply& reply, const SigningRequest& request
   SigningResult result =
       check_.has_messages() ? message_result_of(reply, request) : result_of(reply, request.digest);
   const ReplyOutcome outcome = result.signature.empty() ? reply.outcome : ReplyOutcome::Accepted;
-  return {outcome, reply.status, reply.handle, "", reply.problem, record::flatten(result)};
+  const std::string problem = with_readable(reply.problem, member_error_);
+  return {outcome, reply.status, reply.handle, "", problem, record::flatten(result)};
 }
 
 SigningResult SignerClient::message_result_of(const Reply& reply, const SigningRequest& request) {
@@ -157,10 +156,8 @@ SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) 
     if (has_driver_) result.commitments = commitments_in(reply.result);
   } else if (succeeded) {
     const json& value = *values.front();
-    std::string shown = std::string("a JSON ") + value.type_name();
-    if (value.is_string())  // it may be an error text
-      shown = service_->quote(without_secrets(value.text(), with_environment_secrets({})));
-    result.undecodable = shown.substr(0, kMostQuoted);
+    result.undecodable = value.is_string() ? masked(service_->quote(value.text()))
+                                           : std::string("a JSON ") + value.type_name();
   }
   return result;
 }

@@ -51,6 +51,7 @@ class SignerClient final : public Client {
   signature::VerifyingKey key_;
   AnswerCheck check_;
   bool has_driver_;
+  std::string member_error_;  // the only part of an error that the judge reads
   bool bad_commitments_ = false;
 };
 

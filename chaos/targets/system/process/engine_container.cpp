@@ -13,7 +13,6 @@
 
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/proc_files.h"
-#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
@@ -113,7 +112,6 @@ class EngineContainer final : public Restarter {
   Result<Kept> look() override {
     const Result<json> inspected = ask(path() + "/json", "container " + name_);
     if (!inspected) return inspected.error();
-    remember_container_secrets(*inspected);
     Kept kept;
     kept.isolated = true;
     try {
@@ -159,7 +157,7 @@ class EngineContainer final : public Restarter {
     // 304: it runs already.
     if (!answer || answer->status < 300 || answer->status == 304) return {};
     return missing("container " + name_ + " was not started: HTTP " +
-                   std::to_string(answer->status) + " " + quoted_output(answer->body, 1, {}));
+                   std::to_string(answer->status) + " " + quoted_output(answer->body, 1));
   }
 
   std::string start_by_hand() const override {
@@ -172,7 +170,7 @@ class EngineContainer final : public Restarter {
         engine_, "GET", path() + "/logs?stdout=1&stderr=1&tail=" + std::to_string(kLogEndLines));
     const EngineRequest::Response answer = sent ? *sent : std::nullopt;
     if (!answer || answer->status != 200) return "";
-    return quoted_output(without_stream_frames(answer->body), kLogEndLines, {});
+    return quoted_output(without_stream_frames(answer->body), kLogEndLines);
   }
 
  private:
@@ -249,15 +247,6 @@ std::string without_stream_frames(const std::string& body) {
     at = std::min(body.size(), at + kFrameHeaderBytes + size);
   }
   return out + body.substr(at);
-}
-
-void remember_container_secrets(const json& inspected) {
-  if (!inspected.contains("Config") || !inspected.at("Config").contains("Env")) return;
-  std::vector<std::string> environment;
-  for (const json& variable : inspected.at("Config").at("Env")) {
-    if (variable.is_string()) environment.push_back(variable.text());
-  }
-  remember_secrets_of(environment);
 }
 
 // DOCKER_HOST and CONTAINER_HOST hold URLs: unix:///run/podman/podman.sock.

@@ -14,7 +14,6 @@
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
-#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/left_parts.h"
@@ -99,7 +98,7 @@ void ProcessControl::remember_log(const HeldProcess& root) {
 
 std::string ProcessControl::log_end() {
   if (!own_log_) return "";
-  return quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0, words_);
+  return quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0);
 }
 
 // Of the first process only, so that nothing drifts from one restart to the next.
@@ -118,9 +117,7 @@ Status ProcessControl::remember_setting(const HeldProcess& root, bool may_end) {
 
 Status ProcessControl::check_signals() {
   const Result<HeldProcess> root = hold_checked(plan_.signals);
-  if (!root) return root.error();
-  remember_secrets_of(environment_of(root->facts().pid));
-  return {};
+  return root ? Status{} : root.error();
 }
 
 // ---- signals ----
@@ -255,14 +252,11 @@ void ProcessControl::returned() {
   is_starting_ = false;
   if (!plan_.is_started_by_run()) forget_part(plan_);
   const Result<HeldProcess> root = hold();
-  if (!root) return;
-  remember_log(*root);
-  remember_secrets_of(environment_of(root->facts().pid));
+  if (root) remember_log(*root);
 }
 
 std::string ProcessControl::log_report() const {
-  if (latest_ >= 0 && !exited_) remember_secrets_of(environment_of(latest_));
-  const std::string said = quoted_log(log_, log_from_, words_);
+  const std::string said = quoted_log(log_, log_from_);
   return said.empty() ? "it wrote nothing" : "its log ends: " + said;
 }
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "chaos/base/process/proc_files.h"
-#include "chaos/base/text/environment_secrets.h"
 #include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/process/process_control.h"
 
@@ -78,8 +77,6 @@ class RestartedControl final : public PausableProcessControl {
       return;
     }
     kept_ = std::move(now).value();
-    if (kept_.process)  // its log is also quoted if it never gets ready
-      remember_secrets_of(environment_of(kept_.process->facts().pid));
     why_missing_ = {ErrorKind::Preflight,
                     kept_.coming ? kept_.terms + ": it has no process now" : kept_.why_down};
   }

@@ -50,8 +50,6 @@ class Restarter {
 inline constexpr std::size_t kLogEndLines = 5;
 // The text of an engine's response that interleaves standard output and error in frames.
 [[nodiscard]] std::string without_stream_frames(const std::string& body);
-// Of the response to GET /containers/NAME/json: see environment_secrets.h.
-void remember_container_secrets(const json& inspected);
 
 inline constexpr char kDefaultEngine[] = "/var/run/docker.sock";
 // The path of the engine's socket, by the key `engine` of a part.

@@ -116,7 +116,7 @@ class SystemdUnit final : public Restarter {
         program_output({"journalctl", "--quiet", "--no-pager", "--output=cat",
                         "--lines=" + std::to_string(2 * kLogEndLines), "--unit=" + unit_},
                        kRestarterTimeout, Stderr::Discard);
-    return log.succeeded() ? quoted_output(log.text, 2 * kLogEndLines, {}) : "";
+    return log.succeeded() ? quoted_output(log.text, 2 * kLogEndLines) : "";
   }
 
  private:

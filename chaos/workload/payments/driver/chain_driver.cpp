@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chaos/base/process/software.h"
+#include "chaos/base/text/masks.h"
 #include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/client/limits.h"
 
@@ -38,7 +39,8 @@ Status ChainDriver::ask(const std::string& operation, json arguments, record::Fi
   record::FieldReader fields = parser.parse(text);
   result(fields);
   if (fields.good()) return {};
-  return fail("gave an invalid result for " + named + ": " + calls_->quote(fields.defect()));
+  return fail("gave an invalid result for " + named + ": " +
+              masked(calls_->quote(fields.defect())));
 }
 
 Status ChainDriver::ask(const std::string& operation, json arguments) {
