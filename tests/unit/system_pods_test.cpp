@@ -7,6 +7,7 @@
 #include "chaos/targets/kubernetes/back_off.h"
 #include "chaos/targets/kubernetes/namespace_parts.h"
 #include "chaos/targets/kubernetes/nodes/stop_signal.h"
+#include "chaos/targets/kubernetes/pod_checks.h"
 
 namespace roulette::chaos::targets::kubernetes::pods_test {
 namespace {
@@ -95,6 +96,30 @@ TEST_CASE("a pod is replaceable by itself only if its removal loses no more than
   CHECK(replaceable(kept, writable, R"({"name": "proxy", "restartPolicy": "Always",
       "securityContext": {"readOnlyRootFilesystem": true}})"));
   CHECK_FALSE(shop_namespace().declare_replaceable({"deployment/none"}).ok());
+}
+
+TEST_CASE("a sequence removes a named pod that would lose files only if the file allows it") {
+  json pod = json::parse(R"({
+    "metadata": {"name": "db-0",
+                 "ownerReferences": [{"controller": true, "kind": "StatefulSet", "name": "db"}]},
+    "spec": {"volumes": [{"name": "data", "emptyDir": {}}],
+             "containers": [{"name": "db", "volumeMounts": [{"name": "data"}]}]}})");
+  experiment::SystemPlan system;
+  system.sequence.emplace();
+  experiment::PartPlan part;
+  part.needs.eviction = true;
+  const auto checked = [&](std::optional<bool> replaceable) {
+    PodsPlan plan;
+    plan.replaceable = replaceable;
+    part.target.own = plan;
+    return check_pods(system, part, {pod_facts(pod, "")});
+  };
+  const Status refused = checked(std::nullopt);
+  REQUIRE_FALSE(refused.ok());
+  CHECK_THAT(refused.error().message, Catch::Contains("would lose the volume data"));
+  CHECK(checked(true).ok());
+  pod["spec"]["volumes"][0] = {{"name", "data"}, {"persistentVolumeClaim", json::object()}};
+  CHECK(checked(std::nullopt).ok());
 }
 
 TEST_CASE("the file's own keys shape the description of a namespace") {

@@ -130,6 +130,12 @@ Status check_pods(const experiment::SystemPlan& system, const experiment::PartPl
     return pods_refused(matches + ", but a quorum member is exactly one pod: write `pod: NAME`");
   for (const PodFacts& pod : pods) {
     if (Status safe = check_one_pod(part, pod); !safe) return safe;
+    // The faults of an exploration's sequence were not chosen by the user.
+    if (system.sequence && loses_pods(part) && !pods_of(part)->replaceable &&
+        !pod.data_in_pod.empty())
+      return pods_refused("the removal of pod " + pod.name + " would lose " + pod.data_in_pod +
+                          ": write `replaceable: false` under `pods` to remove no pod, or "
+                          "`replaceable: true` if those files may be lost");
   }
   // The part's own `ready` probe and the workload would be served by a pod that has survived.
   if (part.returns_within_ms && loses_containers(part) && pods.size() > pods_of(part)->victims &&

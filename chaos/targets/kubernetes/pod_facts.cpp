@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "chaos/base/text/words.h"
+#include "chaos/targets/kubernetes/workloads.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 
@@ -122,6 +123,8 @@ PodFacts pod_facts(const json& pod, const std::string& container) {
   for (const json& one : api_field(status, "/podIPs"))
     out.addresses.push_back(string_member(one, "ip"));
   read_containers(spec, status, container, out);
+  out.data_in_pod = data_lost_with_pod(spec, out.owner.substr(0, out.owner.find('/')),
+                                       string_member(out.spec, "name"));
   const std::string annotation = kOldImagePrefix + string_member(out.spec, "name");
   out.old_image = string_member(api_field(metadata, "/annotations"), annotation.c_str());
   if (out.old_image == string_member(out.spec, "image")) out.old_image.clear();  // undone by hand

@@ -42,6 +42,7 @@ struct PodFacts {
   std::string old_image;     // empty unless a run has given it another one
   std::string waiting;       // "CrashLoopBackOff"
   std::string stop_signal;   // "SIGINT"; empty unless the API has it
+  std::string data_in_pod;   // see data_lost_with_pod()
   std::uint64_t restarts = 0;
   bool ready = false;                        // and so is the pod
   std::map<std::string, ContainerEnd> ends;  // by container id

@@ -66,6 +66,11 @@ std::uint64_t ClusterWorkload::most_pods() const {
 }
 
 std::string ClusterWorkload::data_in_pod() const {
+  return data_lost_with_pod(pod, kind, main_name());
+}
+
+std::string data_lost_with_pod(const json& pod, const std::string& kind,
+                               const std::string& main_container) {
   for (const json& container : lasting_containers(pod)) {
     for (const json& mount : api_field(container, "/volumeMounts")) {
       for (const json& volume : api_field(pod, "/volumes")) {
@@ -74,7 +79,7 @@ std::string ClusterWorkload::data_in_pod() const {
           return "the volume " + valid_name_of(volume);
       }
     }
-    if (valid_name_of(container) != main_name() &&
+    if (valid_name_of(container) != main_container &&
         api_field(container, "/securityContext/readOnlyRootFilesystem") != true)
       return "the files of the container " + valid_name_of(container);
   }

@@ -14,6 +14,11 @@ namespace roulette::chaos::targets::kubernetes {
 
 inline constexpr std::uint64_t kMostWorkloadPods = 100;  // of one part, as the schema has it
 
+// What outlives a kill of the container, but not the removal of its pod: "the volume tmp". Else
+// empty. `pod` is its `spec`, and `kind` that of its workload.
+[[nodiscard]] std::string data_lost_with_pod(const json& pod, const std::string& kind,
+                                             const std::string& main_container);
+
 struct ClusterWorkload {
   std::string kind, name;
   std::string release;  // of Helm; empty: none
@@ -27,7 +32,6 @@ struct ClusterWorkload {
   [[nodiscard]] std::string main_name() const;
   // A rolling update starts pods before it stops others.
   [[nodiscard]] std::uint64_t most_pods() const;
-  // What outlives a kill of `main`, but not the removal of its pod: "the volume tmp". Else empty.
   [[nodiscard]] std::string data_in_pod() const;
   [[nodiscard]] bool is_replaceable() const {
     return is_declared_replaceable || data_in_pod().empty();
