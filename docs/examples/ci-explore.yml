@@ -19,16 +19,18 @@ jobs:
           apt-get install -y ./tools/roulette.deb
           roulette setup
       # Only exit code 0 (every planned cell held) passes this step.
-      #    1  a violation: reproduce-1.yaml in the folder repeats it, if it could be repeated
+      #    1  a violation: the report names the faults that caused it
       #    2  inconclusive: raise --minutes, or see which cells were not reached or not proven
       #   64  an error in the file or the command line
       - name: Explore
         run: roulette explore tests/chaos/service.yaml --minutes 20 --out /tmp/exploration
-      # The folder has report.html, junit.xml, the reproductions and the records of every run.
+      # Upload only the reports: the rest of the folder has unmasked logs, and may have keys.
       # Give junit.xml to your test reporter: it has a failure or an error unless the verdict is pass.
-      - name: Keep the folder
+      - name: Keep the reports
         if: always()
         uses: actions/upload-artifact@v4
         with:
           name: exploration
-          path: /tmp/exploration
+          path: |
+            /tmp/exploration/report.html
+            /tmp/exploration/junit.xml

@@ -33,9 +33,10 @@ jobs:
       - name: The change against it
         working-directory: change
         run: roulette run tests/chaos --repeat 3 --baseline /tmp/base
-      - name: Keep the records
+      # Upload only the reports: a run folder also has unmasked logs, and may have keys.
+      - name: Keep the reports
         if: always()
         uses: actions/upload-artifact@v4
         with:
           name: runs
-          path: /tmp/runs
+          path: /tmp/runs/*/report.html

@@ -22,4 +22,5 @@ resilience:
   artifacts:
     when: always
     paths:
-      - runs
+      # Only the reports: a run folder also has unmasked logs, and may have keys.
+      - runs/*/report.html
