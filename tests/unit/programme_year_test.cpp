@@ -370,6 +370,14 @@ TEST_CASE("the timeline places each test on its day") {
   CHECK_THAT(timeline, Catch::Contains("F-1: retested") && Catch::Contains(">2026-12<"));
 }
 
+TEST_CASE("a programme's first screen counts every result that occurred") {
+  Year year;
+  CHECK_THAT(programme_page(year.made()), Catch::Contains("Of 2 tests, 1 failed, 1 passed;"));
+  year.spring = a_test("s", "2026-03-20", judge::VerdictKind::Inconclusive);
+  CHECK_THAT(programme_page(year.made()),
+             Catch::Contains("Of 2 tests, 1 was inconclusive, 1 passed;"));
+}
+
 TEST_CASE("what people wrote stays text on the page") {
   Year year;
   year.replace("reason: after a release", "reason: '<script>alert(1)</script> & \"more\"'");

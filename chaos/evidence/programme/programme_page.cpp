@@ -112,14 +112,25 @@ std::string recorded_findings(const Programme& programme) {
                          : ", but no record shows the fix of " + counted(not_shown, "finding"));
 }
 
+// "Of 3 tests, 2 passed and 1 was inconclusive"
+std::string test_results(const Programme& programme) {
+  std::vector<std::string> results;
+  const auto add = [&](judge::VerdictKind verdict, const char* one, const char* many) {
+    const auto count = std::ranges::count(programme.tests, verdict, &TestRow::verdict);
+    if (count > 0) results.push_back(std::to_string(count) + " " + (count == 1 ? one : many));
+  };
+  add(judge::VerdictKind::Fail, "failed", "failed");
+  add(judge::VerdictKind::Inconclusive, "was inconclusive", "were inconclusive");
+  add(judge::VerdictKind::Pass, "passed", "passed");
+  if (results.empty()) return "There is no verified test";
+  return "Of " + counted(programme.tests.size(), "test") + ", " + joined(results, ", ");
+}
+
 html::FirstScreen first_screen(const Programme& programme) {
-  const auto failed = static_cast<std::size_t>(
-      std::ranges::count(programme.tests, judge::VerdictKind::Fail, &TestRow::verdict));
   html::FirstScreen out{
       .tone = html::Tone::Pass,
       .result = "no action",
-      .happened = std::to_string(failed) + " of " + counted(programme.tests.size(), "test") +
-                  " failed, with " + recorded_findings(programme) + ".",
+      .happened = test_results(programme) + "; " + recorded_findings(programme) + ".",
       .strength = strength_of(programme),
       .next = programme.limits.empty()
                   ? "Nothing: every service was tested in time and met its objective."
