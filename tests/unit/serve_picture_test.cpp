@@ -145,15 +145,49 @@ TEST_CASE("an outage is planned only while a fault of the schedule explains it")
   }
 }
 
-TEST_CASE("a tap that drops a message is not shown as down") {
+TEST_CASE("a kill at a system call is an outage, and a lost message is not") {
+  auto plan = chaos::experiment::parse_experiment(R"({
+    "parts": {"api": {"command": ["api"]}},
+    "taps": {"rpc": {"listen": "127.0.0.1:1", "to": "127.0.0.1:2", "protocol": "http"}},
+    "payment": {"request": {"url": "http://127.0.0.1:3/pay", "body": {"to": "{address}",
+                                                                       "btc": "{amount_btc}"}}},
+    "chain": {"rpc": "http://127.0.0.1:2", "cookie": "cookie"},
+    "faults": [
+      {"target": {"tap": "rpc"}, "trigger": {"point": "rpc.send.answer.before"},
+       "do": "lose-answer"},
+      {"target": {"part": "api"}, "trigger": {"point": "api.fsync(db).before"},
+       "signal": "SIGKILL"}]})",
+                                                  "experiment.yaml");
+  INFO((plan ? "" : plan.error().message));
+  REQUIRE(plan.ok());
   Scenario scenario;
-  for (const std::string moment : {"hit", "sent", "reaped"})
-    scenario.tool(1,
-                  R"("event":"fault","fault_id":1,"name":"rpc","point":"rpc.send.answer.before",)"
-                  R"("moment":")" +
-                      moment + "\"");
-  CHECK(scenario.picture.absences().empty());
-  CHECK(scenario.picture.injected().size() == 1);
+  scenario.picture.take_plan(*plan);
+  scenario.tool(1, R"("event":"phase","name":"undisturbed")");
+  const chaos::experiment::Schedule schedule = chaos::experiment::draw_schedule(*plan);
+  for (const auto& fault : schedule.instances)
+    scenario.tool(2, R"("event":"fault","moment":"sent","fault_id":)" + std::to_string(fault.id) +
+                         R"(,"name":")" + fault.victims.front().name + R"(","point":")" +
+                         fault.point + "\"");
+  CHECK(scenario.picture.injected().size() == 2);
+  REQUIRE(scenario.picture.absences().size() == 1);
+  CHECK(scenario.picture.absences().front().name == "api");
+}
+
+TEST_CASE("a wait belongs to the phase of its time, whichever file is read first") {
+  const bool clients_first = GENERATE(false, true);
+  Scenario scenario;
+  scenario.tool(1, R"("event":"phase","name":"undisturbed")");
+  const auto begin_faults = [&] { scenario.tool(5, R"("event":"phase","name":"disturbed")"); };
+  if (!clients_first) begin_faults();
+  scenario.key(3, "calm");
+  scenario.request(3, "calm", 3.2, 202, "id-calm");
+  scenario.key(4.9, "hit");
+  scenario.request(4.9, "hit", 8.9, 202, "id-hit");
+  if (clients_first) begin_faults();
+  const PhaseFigures& figures = scenario.picture.figures();
+  CHECK(figures.sums().baseline.quantile_ms(1) == Approx(200).epsilon(0.2));
+  CHECK(figures.sums().disturbed.quantile_ms(1) == Approx(4000).epsilon(0.2));
+  CHECK(figures.baseline_per_s(PaymentStep::Accepted, 9'000'000) == 1.0 / 3);
 }
 
 TEST_CASE("a death shows at its record, with its reason, until the process is up again") {

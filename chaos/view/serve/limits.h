@@ -13,6 +13,7 @@ namespace roulette::chaos::view::serve {
 
 // Reading records.
 inline constexpr std::size_t kReadPieceBytes = 256 << 10;  // of one file, before another's turn
+inline constexpr std::size_t kMaxRecordsAhead = 1 << 14;   // more than a few such pieces hold
 // What one look at a run reads. 167 payments a second write 1 MB/s of what is read here.
 inline constexpr std::size_t kMaxBytesPerLook = 4 << 20;
 inline constexpr Duration kLookInterval = milliseconds(200);

@@ -12,6 +12,7 @@
 #include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/watched_run.h"
+#include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
@@ -78,15 +79,6 @@ Json waiting_json(const RunPicture::Waiting& waiting) {
           {"oldest_ms", or_null(waiting.payments > 0, ms(waiting.oldest_us))}};
 }
 
-Json latency_json(const RunPicture& picture) {
-  const double newest = picture.p99_ms();
-  return {{"undisturbed_p50_ms", quantile_json(picture.baseline(), 0.5)},
-          {"undisturbed_p99_ms", quantile_json(picture.baseline(), 0.99)},
-          {"disturbed_p50_ms", quantile_json(picture.disturbed(), 0.5)},
-          {"disturbed_p99_ms", quantile_json(picture.disturbed(), 0.99)},
-          {"newest_p99_ms", or_null(newest > 0, rounded(newest))}};
-}
-
 Json health_json(const RunPicture& picture) {
   Json out = Json::array();
   for (const HealthChange& one : picture.health())
@@ -112,8 +104,28 @@ Json processes_json(const RunPicture& picture) {
 
 }  // namespace
 
+// A finished run has the exact figures of its verdict.
+Json WatchedRun::latency_json() const {
+  const PhaseFigures::Sums sums = picture_.figures().sums();
+  Json out;
+  for (const auto& [phase, all] :
+       {std::pair("undisturbed", &sums.baseline), std::pair("disturbed", &sums.disturbed)}) {
+    for (const auto& [name, share] : {std::pair("p50", 0.5), std::pair("p99", 0.99)}) {
+      const Json::json_pointer stated(formatted("/%s/%s", phase, name));
+      const bool is_stated = stated_latency_.contains(stated) && stated_latency_.at(stated) > 0 &&
+                             stated_latency_.at(stated).is_number();
+      out[formatted("%s_%s_ms", phase, name)] =
+          is_stated ? stated_latency_.at(stated) : quantile_json(*all, share);
+    }
+  }
+  const double newest = picture_.p99_ms();
+  out["newest_p99_ms"] = or_null(newest > 0, rounded(newest));
+  return out;
+}
+
 Json WatchedRun::plan_json() const {
-  Json out{{"clients", plan_.has_value()},
+  const std::optional<experiment::Experiment>& plan = picture_.plan();
+  Json out{{"clients", plan.has_value()},
            {"labels", {{"operation", outline_.operation}, {"operations", outline_.operations}}},
            {"steps", outline_.steps},
            {"periodic_events", outline_.periodic_events},
@@ -134,42 +146,44 @@ Json WatchedRun::plan_json() const {
     out["signers"] = now.threshold > 0 ? now.signers : group.members;
     out["threshold"] = now.threshold > 0 ? Json(now.threshold) : or_null(group.needed);
   }
-  if (!plan_) return out;
-  out["title"] = plan_->title;
+  if (!plan) return out;
+  out["title"] = plan->title;
   out["of_own_system"] = outline_.approval_scope == "system";  // a released key, for old clients
-  out["duration_s"] =
-      picture_.settings() ? picture_.settings()->duration_s : plan_->workload.duration_s;
-  out["undisturbed_s"] = plan_->workload.undisturbed_s;
-  out["expect"] = experiment::expectation_name(plan_->expect);
+  out["duration_s"] = plan->workload.duration_s;
+  out["undisturbed_s"] = plan->workload.undisturbed_s;
+  out["expect"] = experiment::expectation_name(plan->expect);
   return out;
 }
 
 // The next fault is the first one that is not due yet. After that it is the last one that is due
 // but still waits, for its kill point or for room in the blast radius.
 Json WatchedRun::schedule_json(std::int64_t now_us) const {
+  const std::optional<experiment::Experiment>& plan = picture_.plan();
   const std::optional<std::int64_t> load_us = picture_.load_begin_us();
-  if (!schedule_ || !load_us || state_ != RunState::Live) return nullptr;
+  const std::optional<experiment::Schedule>& schedule = picture_.schedule();
+  if (!plan || !schedule || !load_us || state_ != RunState::Live) return nullptr;
   Json next, last;
   std::optional<std::pair<bool, std::int64_t>> nearest;
-  for (const experiment::FaultInstance& fault : schedule_->instances) {
-    if (picture_.last_injected() == std::int64_t{fault.id}) last = fault_sentence(*plan_, fault);
+  for (const experiment::FaultInstance& fault : schedule->instances) {
+    if (picture_.last_injected() == std::int64_t{fault.id}) last = fault_sentence(*plan, fault);
     const std::int64_t due_ms = ms(*load_us) + fault.at_ms.value_or(0);
     const std::pair distance(due_ms < ms(now_us), std::abs(due_ms - ms(now_us)));
     if (picture_.injected().contains(fault.id) || (nearest && *nearest <= distance)) continue;
     nearest = distance;
-    next = {{"text", fault_sentence(*plan_, fault)}, {"due_ms", due_ms}};
+    next = {{"text", fault_sentence(*plan, fault)}, {"due_ms", due_ms}};
   }
-  return {{"faults", schedule_->instances.size()},
+  return {{"faults", schedule->instances.size()},
           {"injected", picture_.injected().size()},
           {"last", std::move(last)},
           {"next", std::move(next)},
-          {"load_ends_ms", ms(*load_us) + std::int64_t{plan_->workload.duration_s} * 1000}};
+          {"load_ends_ms", ms(*load_us) + std::int64_t{plan->workload.duration_s} * 1000}};
 }
 
 Json WatchedRun::stop_json() const {
+  const std::optional<experiment::Experiment>& plan = picture_.plan();
   Json out = Json::array();
-  if (!plan_) return out;
-  for (const experiment::StopRule& rule : plan_->stop) {
+  if (!plan) return out;
+  for (const experiment::StopRule& rule : plan->stop) {
     const double value = rule.metric == "error_rate" ? picture_.error_rate()
                          : rule.metric == "p99_ms"
                              ? picture_.p99_ms()
@@ -185,7 +199,7 @@ Json WatchedRun::stop_json() const {
 // A finished run has that of its report. A cluster without an experiment awaits no verdict.
 Json WatchedRun::unjudged_screen_json() const {
   if (state_ == RunState::Broken) return first_screen_json(broken_run_screen(picture_));
-  if (state_ == RunState::Finished || !plan_) return nullptr;
+  if (state_ == RunState::Finished || !picture_.plan()) return nullptr;
   return first_screen_json(live_run_screen(picture_, outline_.operation, caught_up_));
 }
 
@@ -213,9 +227,9 @@ Json WatchedRun::facts_json(Instant now) const {
   for (const PhaseStart& phase : p.phases()) phases.push_back({phase.name, ms(phase.at_us)});
   const bool live = state_ == RunState::Live && p.begin_us() > 0;
   const std::int64_t now_us = live ? now.us - p.begin_us() : p.last_us();
-  const bool sees_sent = std::count(outline_.steps.begin(), outline_.steps.end(), "sent") > 0;
   const std::optional<std::int64_t> load_us = p.load_begin_us();
-  const auto usual = p.usual_per_s(sees_sent ? PaymentStep::Sent : PaymentStep::Accepted);
+  const auto usual = p.figures().baseline_per_s(
+      sees_broadcasts() ? PaymentStep::Sent : PaymentStep::Accepted, p.last_us());
   return {{"id", dir_.filename().string()},
           {"state", run_state_name(state_)},
           {"first_screen", unjudged_screen_json()},
@@ -245,7 +259,7 @@ Json WatchedRun::facts_json(Instant now) const {
           {"last_sent_ms", ms_or_null(p.last_sent_us())},
           {"last_accepted_ms", ms_or_null(p.last_accepted_us())},
           {"usual_per_s", usual ? Json(rounded(*usual)) : Json(nullptr)},
-          {"latency", latency_json(p)},
+          {"latency", latency_json()},
           {"stop", stop_json()}};
 }
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "chaos/base/stats/quantile.h"
-#include "chaos/record/fault_line.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/view/serve/limits.h"
 
@@ -14,8 +13,6 @@ namespace roulette::chaos::view::serve {
 namespace {
 
 constexpr std::size_t kMaxWordsKept = 200;  // of a reason
-constexpr std::string_view kBaselinePhase = "undisturbed";
-constexpr std::int64_t kWarmUpUs = 1'000'000;  // the first payments are still under way
 
 // Payments and keys are told apart by 64 bits of their names: of 65,536 at once two are the same
 // once in ten thousand million runs, and then a figure is off by one.
@@ -52,22 +49,7 @@ void RunPicture::count(PaymentStep step, std::int64_t at_us, std::uint32_t numbe
   totals_[index] += number;
   series_.at(at_us).counts[index] += number;
   if (Bucket* second = recent_.at(at_us)) second->counts[index] += number;
-  if (!phases_.empty() && phases_.back().name == kBaselinePhase &&
-      at_us >= phases_.back().at_us + kWarmUpUs)
-    usual_[index] += number;
-}
-
-// A second of the undisturbed load; nothing before it went on for long enough.
-std::optional<double> RunPicture::usual_per_s(PaymentStep step) const {
-  const auto begin = std::find_if(phases_.begin(), phases_.end(), [](const PhaseStart& phase) {
-    return phase.name == kBaselinePhase;
-  });
-  if (begin == phases_.end()) return std::nullopt;
-  const std::int64_t end = begin + 1 == phases_.end() ? last_us_ : (begin + 1)->at_us;
-  const std::int64_t span = end - begin->at_us - kWarmUpUs;
-  if (span < kWarmUpUs) return std::nullopt;
-  return static_cast<double>(usual_[static_cast<std::size_t>(step)]) * 1e6 /
-         static_cast<double>(span);
+  figures_.count(step, at_us, number);
 }
 
 std::uint64_t RunPicture::total(PaymentStep step) const {
@@ -104,8 +86,10 @@ void RunPicture::take_tool_event(std::string_view event, record::FieldReader& li
                                  std::int64_t at) {
   if (event == record::PhaseEvent::kEvent) {
     const auto phase = line.read<record::PhaseEvent>();
-    if (phase.seed)
-      settings_ = {*phase.seed, static_cast<std::uint32_t>(phase.duration_s.value_or(0))};
+    if (plan_ && phase.seed) {  // experiment.yaml does not show --seed and --duration
+      plan_->seed = *phase.seed;
+      plan_->workload.duration_s = static_cast<std::uint32_t>(phase.duration_s.value_or(0));
+    }
     enter_phase(shortened(phase.name), at);
   } else if (event == record::FaultEvent::kEvent) {
     take_fault(line.read<record::FaultEvent>(), at);
@@ -144,17 +128,21 @@ void RunPicture::take_exit(const record::ExitedEvent& exited, std::int64_t at) {
   if (ProcessAbsence* absence = changed_absence(*one)) absence->planned = false;
 }
 
+bool RunPicture::takes_nothing_down(std::uint64_t fault_id) const {
+  // A schedule numbers its faults from 1.
+  return schedule_ && fault_id - 1 < schedule_->instances.size() &&
+         schedule_->instances[fault_id - 1].fault->takes_nothing_down();
+}
+
 void RunPicture::take_fault(const record::FaultEvent& fault, std::int64_t at) {
   const std::string name = shortened(fault.name);
-  const std::string_view moment = fault.moment, point = fault.point;
+  const std::string_view moment = fault.moment;
   if (moment == "sent") {
     last_injected_ = static_cast<std::int64_t>(fault.fault_id);
     if (injected_.size() < kMaxFaultsFollowed) injected_.insert(*last_injected_);
   }
   if (!supervised_) {
-    if (record::is_workload_victim(name)) return;  // no process is down
-    // A tap holds or drops one message at its point, and stays up.
-    if (point.starts_with(name + ".") && !record::is_timed_point(point)) return;
+    if (takes_nothing_down(fault.fault_id)) return;
     if (moment == "sent" || moment == "reaped" || moment == "stopped")
       change(name, ProcessStatus::Away, "fault injected", at);
     if (moment == "ready" || moment == "continued") change(name, ProcessStatus::Up, "", at);
@@ -183,7 +171,8 @@ void RunPicture::take_health(const record::HealthEvent& health, std::int64_t at)
 
 void RunPicture::enter_phase(const std::string& name, std::int64_t at) {
   ++version_;
-  if (name == kBaselinePhase) load_begin_us_ = at;
+  figures_.enter(name, at);
+  if (plan_ && !schedule_ && load_begin_us()) schedule_ = experiment::draw_schedule(*plan_);
   if (phases_.size() < kMaxPhases) phases_.push_back({name, at});
 }
 
@@ -301,9 +290,7 @@ void RunPicture::accepted(std::uint64_t key, std::string_view id, std::int64_t a
   last_accepted_us_ = std::max(last_accepted_us_, at);
   series_.at(at).latencies.add(took);
   if (Bucket* second = recent_.at(at)) second->latencies.add(took);
-  const std::string phase = phases_.empty() ? "" : phases_.back().name;
-  if (phase == kBaselinePhase) baseline_.add(took);
-  if (phase == "disturbed") disturbed_.add(took);
+  figures_.add_wait(at - took, at);
   newest_ms_.push_back(static_cast<double>(took) / 1000.0);
   if (newest_ms_.size() > kLatencyWindow) newest_ms_.pop_front();
   if (id.empty()) return;  // no later step can be matched to it

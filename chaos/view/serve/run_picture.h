@@ -14,11 +14,14 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "chaos/experiment/schedule.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/tolerant_reader.h"
 #include "chaos/view/serve/live_source.h"
+#include "chaos/view/serve/phase_figures.h"
 #include "chaos/view/serve/series.h"
 
 namespace roulette::chaos::view::serve {
@@ -53,12 +56,6 @@ struct ProcessAbsence {
   bool planned = false;       // caused by a fault of the schedule
 };
 
-// What --seed and --duration may have changed, which experiment.yaml does not show.
-struct Settings {
-  std::uint64_t seed = 0;
-  std::uint32_t duration_s = 0;
-};
-
 struct PhaseStart {
   std::string name;
   std::int64_t at_us = 0;
@@ -75,6 +72,8 @@ class RunPicture {
   // from their signatures on.
   explicit RunPicture(bool with_clients = true) : with_clients_(with_clients) {}
 
+  // Before the first event. The schedule says which faults take their victims down.
+  void take_plan(experiment::Experiment plan) { plan_ = std::move(plan); }
   // Of the tool's log, a daemon's, or both merged.
   void take_event(std::string_view text);
   void take_client_record(std::string_view text);
@@ -93,8 +92,12 @@ class RunPicture {
   [[nodiscard]] const std::vector<PhaseStart>& phases() const { return phases_; }
   [[nodiscard]] const std::string& not_started() const { return not_started_; }  // why, or empty
   [[nodiscard]] const std::string& alarm() const { return alarm_; }  // the first, or empty
-  [[nodiscard]] std::optional<std::int64_t> load_begin_us() const { return load_begin_us_; }
-  [[nodiscard]] const std::optional<Settings>& settings() const { return settings_; }
+  [[nodiscard]] std::optional<std::int64_t> load_begin_us() const {
+    return figures_.load_begin_us();
+  }
+  // With the seed and the duration that the run has used, once its records have named them.
+  [[nodiscard]] const std::optional<experiment::Experiment>& plan() const { return plan_; }
+  [[nodiscard]] const std::optional<experiment::Schedule>& schedule() const { return schedule_; }
   [[nodiscard]] const std::set<std::int64_t>& injected() const { return injected_; }  // fault ids
   [[nodiscard]] std::optional<std::int64_t> last_injected() const { return last_injected_; }
   [[nodiscard]] const Series& series() const { return series_; }
@@ -115,9 +118,7 @@ class RunPicture {
   [[nodiscard]] std::uint64_t given_up() const { return given_up_; }  // not followed any more
   [[nodiscard]] std::int64_t last_sent_us() const { return last_sent_us_; }
   [[nodiscard]] std::int64_t last_accepted_us() const { return last_accepted_us_; }
-  [[nodiscard]] const Latencies& baseline() const { return baseline_; }
-  [[nodiscard]] const Latencies& disturbed() const { return disturbed_; }
-  [[nodiscard]] std::optional<double> usual_per_s(PaymentStep step) const;
+  [[nodiscard]] const PhaseFigures& figures() const { return figures_; }
   // As the load's stop rules have them (chaos/engine/load/load.h).
   [[nodiscard]] double error_rate() const;
   [[nodiscard]] double p99_ms() const;
@@ -144,6 +145,7 @@ class RunPicture {
   void take_tool_event(std::string_view event, record::FieldReader& line, std::int64_t at_us);
   void take_exit(const record::ExitedEvent& exited, std::int64_t at_us);
   void take_fault(const record::FaultEvent& fault, std::int64_t at_us);
+  [[nodiscard]] bool takes_nothing_down(std::uint64_t fault_id) const;
   void take_health(const record::HealthEvent& health, std::int64_t at_us);
   void take_signed(const SignedPayment& news, std::int64_t at_us);
   void take_block(const AppliedBlock& block, std::int64_t at_us);
@@ -171,15 +173,15 @@ class RunPicture {
   std::map<std::string, std::string> unusable_;  // by the last `health` event, with why
   std::vector<PhaseStart> phases_;
   std::string not_started_, alarm_;
-  std::optional<std::int64_t> load_begin_us_;
-  std::optional<Settings> settings_;
+  std::optional<experiment::Experiment> plan_;
+  std::optional<experiment::Schedule> schedule_;  // drawn again when the load begins
   std::set<std::int64_t> injected_;
   std::optional<std::int64_t> last_injected_;
   bool supervised_ = false;  // `up` and `down` events are written; otherwise only faults tell
 
   Series series_;
   RecentSeconds recent_;
-  std::array<std::uint64_t, kSteps> totals_{}, usual_{};
+  std::array<std::uint64_t, kSteps> totals_{};
   std::unordered_map<std::uint64_t, Asked> asked_;            // by key
   std::unordered_map<std::uint64_t, std::uint64_t> creates_;  // operation -> key, unanswered
   std::unordered_map<std::uint64_t, Accepted> accepted_;      // by payment, not sent yet
@@ -190,7 +192,7 @@ class RunPicture {
   std::uint64_t buried_ = 0;  // payments of blocks that are no longer kept
   std::int64_t last_block_index_ = 0;
   std::int64_t last_sent_us_ = 0, last_accepted_us_ = 0;
-  Latencies baseline_, disturbed_;
+  PhaseFigures figures_;
   std::deque<double> newest_ms_;
   std::deque<std::pair<std::int64_t, bool>> outcomes_;  // of the last second; true: an error
 };

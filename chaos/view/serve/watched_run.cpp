@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/record/line_check.h"
 #include "chaos/record/run_files.h"
 #include "chaos/view/serve/limits.h"
@@ -84,13 +85,29 @@ void WatchedRun::find_sources() {
 }
 
 void WatchedRun::read_plan() {
-  if (plan_ || !outline_.groups.empty()) return;
+  if (picture_.plan() || !outline_.groups.empty()) return;
   if (const auto text = runtime::read_whole_file(dir_ / "experiment.yaml", kMaxPlanBytes)) {
     auto plan =
         experiment::parse_experiment(std::string(text->begin(), text->end()), "experiment.yaml");
-    if (plan) plan_ = std::move(plan).value();
+    if (plan) picture_.take_plan(std::move(plan).value());
   }
-  outline_ = plan_ ? experiment::outline_of(*plan_) : live_source().outline_of_folder(dir_);
+  const std::optional<experiment::Experiment>& plan = picture_.plan();
+  outline_ = plan ? experiment::outline_of(*plan) : live_source().outline_of_folder(dir_);
+}
+
+bool WatchedRun::sees_broadcasts() const {
+  return std::ranges::count(outline_.steps, "sent") > 0;
+}
+
+// Where broadcasts are seen, the verdict measures the time until them, and the page does not.
+void WatchedRun::read_stated_latency() {
+  if (state_ != RunState::Finished || sees_broadcasts() || !stated_latency_.is_null()) return;
+  stated_latency_ = ordered_json::object();
+  const auto text = runtime::read_whole_file(dir_ / "verdict.json", kMaxRecordFileBytes);
+  if (!text) return;
+  const auto verdict = parse_shallow<ordered_json>(std::string(text->begin(), text->end()));
+  const ordered_json::json_pointer latency("/latency_ms/withdrawal");
+  if (verdict.contains(latency)) stated_latency_ = verdict.at(latency);
 }
 
 // Whoever is furthest behind, so that what happened at one time is taken at about one time.
@@ -127,11 +144,7 @@ bool WatchedRun::look() {
     if (read_some(*source)) read += kReadPieceBytes;
   }
   caught_up_ = true;
-  if (state_ == RunState::Live && plan_ && picture_.settings() && !schedule_) {
-    plan_->seed = picture_.settings()->seed;
-    plan_->workload.duration_s = picture_.settings()->duration_s;
-    schedule_ = experiment::draw_schedule(*plan_);
-  }
+  read_stated_latency();
   // Who still writes still runs. What was written until its end is read behind it.
   if (state_ != RunState::Live || read > 0) return false;
   state_ = state_of(dir_);

@@ -55,12 +55,15 @@ class WatchedRun {
   void find_sources();
   void add_source(const std::filesystem::path& path, bool of_clients);
   void read_plan();
+  void read_stated_latency();
   Source* next_source();
   bool read_some(Source& source);
+  [[nodiscard]] bool sees_broadcasts() const;
   [[nodiscard]] ordered_json facts_json(Instant now) const;
   [[nodiscard]] ordered_json plan_json() const;
   [[nodiscard]] ordered_json schedule_json(std::int64_t now_us) const;
   [[nodiscard]] ordered_json read_json() const;
+  [[nodiscard]] ordered_json latency_json() const;
   [[nodiscard]] ordered_json stop_json() const;
   [[nodiscard]] ordered_json unjudged_screen_json() const;
 
@@ -72,9 +75,9 @@ class WatchedRun {
   std::optional<std::uint64_t> searched_at_;  // the picture's version then
   std::string defect_;                        // of a record that cannot be read
   RunPicture picture_;
-  std::optional<experiment::Experiment> plan_;
   experiment::Outline outline_;
-  std::optional<experiment::Schedule> schedule_;  // of a live run, drawn again from its seed
+  // `latency_ms.withdrawal` of verdict.json, once the run has one for the time until acceptance.
+  ordered_json stated_latency_;
 };
 
 }  // namespace roulette::chaos::view::serve

@@ -151,7 +151,7 @@ function drawWaits(d, top, rows) {
   const most = 10 ** Math.ceil(Math.log10(Math.max(100, usual ?? 0, ...seen)));
   const height = (ms) => Math.max(0, Math.log10(ms) / Math.log10(most));
   const scale = (share) => share === 0 ? "1 ms" : `${most / 1000} s`;
-  const y = d.frame(top, HEIGHTS.waits, "Latency (p99)", 1, scale);
+  const y = d.frame(top, HEIGHTS.waits, "Time to acceptance (p99)", 1, scale);
   const at = (ms) => y(height(ms));
   const point = ([ms, bucket]) =>
       [d.within(ms), bucket[P99] === null ? null : at(bucket[P99])];

@@ -87,7 +87,7 @@ class CompareView {
     const rate = (bucket, run) => bucket[progressStep(run)] * 1000 / run.series.width_ms;
     charts.replaceChildren(
         ...chart("Throughput per second", pictures, rate),
-        ...chart("Latency (p99)", pictures, (bucket) => bucket[P99], {yWords: span}),
+        ...chart("Time to acceptance (p99)", pictures, (bucket) => bucket[P99], {yWords: span}),
         quiet("Both runs are aligned at the start of their load."));
   }
 }
