@@ -18,7 +18,7 @@ const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
       .by_default("99");
   c.decimal("--p99-ms MS", o.objectives.p99_ms, "Limit the 99th percentile latency under faults");
   c.decimal("--recovery-ms MS", o.objectives.recovery_ms,
-            "Limit the time until a faulted process serves again");
+            "Limit the time until a victim is ready, and the outage after each fault");
   c.text("--from LEVEL", o.from, "Start at SIGTERM, SIGKILL or loss").by_default("the first level");
   c.text("--below BUNDLE", o.below, "Show that the level below --from passed, by its run's bundle");
   c.number("--seed N", o.seed, "Draw the schedule from this seed").by_default("seed in the file");

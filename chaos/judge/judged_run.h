@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "chaos/judge/latency.h"
+#include "chaos/judge/outages.h"
 #include "common/base/bytes.h"
 
 namespace roulette::chaos::judge {
@@ -58,6 +59,7 @@ struct Details {
   std::vector<Sample> prompt;  // 1 for an operation that was accepted within a second, else 0
   std::vector<UnknownOutcome> unknown;
   Rows<std::vector<std::string>> requests;  // a table, if set; the first row has its headings
+  std::vector<ServiceOutage> service_outages;
   std::map<std::string, Recoveries> outages;       // what a recovery objective is compared with
   Bytes public_key;                                // that verifies Labels::signature_file
 };

@@ -291,6 +291,8 @@ void describe_request_run(const RequestRecords& records, Details& details) {
       details.unknown.push_back(unknown_outcome_of(one));
   }
   details.requests = table_of_requests(records);
+  std::ranges::stable_sort(details.waits, {}, &Wait::start_us);
+  details.service_outages = service_outages(details.waits);
   details.outages = recoveries(records);
   details.members_up = parts_up(records);
   describe_lanes(records, "success", successes, details);

@@ -11,9 +11,10 @@ namespace roulette::chaos::judge {
 
 using RulesVersion = std::uint32_t;
 
-inline constexpr RulesVersion kFirstRules = 1;  // its verdict.json names no version
-inline constexpr RulesVersion kNonceRules = 3;  // `nonce-unique` for payments by a user's system
-inline constexpr RulesVersion kClaimRules = 4;  // the verdict lists its claims (claim.h)
-inline constexpr RulesVersion kCurrentRules = 4;
+inline constexpr RulesVersion kFirstRules = 1;   // its verdict.json names no version
+inline constexpr RulesVersion kNonceRules = 3;   // `nonce-unique` for payments by a user's system
+inline constexpr RulesVersion kClaimRules = 4;   // the verdict lists its claims (claim.h)
+inline constexpr RulesVersion kMetricRules = 5;  // one definition of an outage, and of a recovery
+inline constexpr RulesVersion kCurrentRules = 5;
 
 }  // namespace roulette::chaos::judge

@@ -59,7 +59,9 @@ StatedVerdict compare_data(std::string_view text, const Stated& stated, const Ve
   }
   if (derived.rules == kFirstRules) return {Match::OlderWording, ""};
   // Wording 1 went with the first rules only.
-  const std::int64_t oldest = derived.rules >= kClaimRules ? kFirstClaimWording : 2;
+  const std::int64_t oldest = derived.rules >= kMetricRules  ? kFirstMetricWording
+                              : derived.rules >= kClaimRules ? kFirstClaimWording
+                                                             : 2;
   const Stated& wording = stated.at("wording");
   if (!wording.is_number_integer() || wording < oldest) return {Match::Differs, "/wording"};
   return {wording < kWording ? Match::OlderWording : Match::OtherWording, ""};

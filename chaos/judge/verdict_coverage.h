@@ -33,7 +33,8 @@ struct Outage {
   std::string part;
   std::optional<std::int64_t> returned_ms;  // until the part was back; nothing: it never was
   bool return_proven = false;               // by more than an open port
-  // No operation succeeded for so long while clients waited; nothing: not measured.
+  // The longest outage (outages.h) until the service worked after the recovery; nothing: not
+  // measured.
   std::optional<std::int64_t> service_outage_ms;
   // The rest is set only where the workload can show that the part itself works again.
   std::string signal = {};

@@ -67,8 +67,8 @@ std::string recovery_words(const Verdict& verdict, const Outage& outage) {
     return outage.part + " recovered" + after + (outage.return_proven ? "" : " (unproven)");
   return outage.part + " was ready" + after +
          (outage.rejoined_ms
-              ? " and was shown to work again within " + std::to_string(*outage.rejoined_ms) + " ms"
-              : " and was not shown to work again");
+              ? ", and first seen in use after " + std::to_string(*outage.rejoined_ms) + " ms"
+              : ", and was not seen in use again");
 }
 
 std::string spread_words(const Quantiles& q) {
@@ -140,7 +140,7 @@ std::vector<std::string> outage_lines(const Verdict& verdict) {
     out.push_back(std::move(line));
   }
   for (const auto& [signal, metrics] : verdict.by_signal) {
-    out.push_back(signal + ": service outage " + spread_words(metrics.outage) + "; rejoin " +
+    out.push_back(signal + ": service outage " + spread_words(metrics.outage) + "; first use " +
                   spread_words(metrics.rejoin));
   }
   return out;

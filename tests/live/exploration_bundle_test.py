@@ -182,7 +182,7 @@ class Explorations(unittest.TestCase):
         other = "SHA256:" + "0" * 64
         for flags, words in ((("--trust", other), "but the trusted key is"),
                              (("--governance", other), "00001.tar: audit.ndjson is missing"),
-                             (("--min-rules", "5"), "00001.tar: verdict.json: judged under")):
+                             (("--min-rules", "6"), "00001.tar: verdict.json: judged under")):
             for code, out in self.both("correct.tar", *flags):
                 self.assertEqual((code, words in out), (1, True), out)
 

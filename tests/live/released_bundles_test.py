@@ -21,7 +21,7 @@ from verify_bundle_test import verified  # noqa: E402
 
 RESULTS = ("pass", "inconclusive", "fail")  # the worst last
 EXIT_CODES = {"pass": 0, "fail": 1, "inconclusive": 2}
-OLD_WORDING = 5  # up to this one, only the signature covers a bundle's sentences
+OLD_WORDING = 6  # up to this one, only the signature covers a bundle's sentences
 
 
 def plain(packed, folder):

@@ -129,6 +129,11 @@ class SoftHsm(unittest.TestCase):
         self.assertEqual((single["name"], group["name"]), ("compare-softhsm", "compare-group"))
         self.assertGreaterEqual(single["longest_stall_ms"], 2000, "it was down for that long")
         self.assertLess(group["longest_stall_ms"], single["longest_stall_ms"])
+        for variant in (single, group):
+            folder = copy.folder / variant["repeats"][0]["folder"]
+            stated, = json.loads((folder / "verdict.json").read_text())["outages"]
+            self.assertEqual(variant["stall_by_blow"]["SIGKILL restart"]["ms"],
+                             stated["service_outage_ms"])
 
 
 class Bifrost(unittest.TestCase):

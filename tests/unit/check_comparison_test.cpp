@@ -113,32 +113,32 @@ bool says(const std::string& text, const std::string& words) {
 
 }  // namespace
 
-TEST_CASE("a stall is the longest time with something outstanding and nothing reaching signed") {
+TEST_CASE("a comparison's outage is what a client waits, also behind a backlog") {
   cluster::History history = a_run();
   add(history, "a", 1000, 1100);
-  // Nothing is asked from 1100 to 4000: no stall, whatever the time.
-  add(history, "b", 4000, 4700);  // 700 ms
-  add(history, "c", 4500, 5000);  // 300 ms after b
+  // Nothing is asked from 1100 to 4000: no outage, whatever the time.
+  add(history, "b", 4000, 4700);
+  add(history, "c", 4500, 5000);
   add(history, "d", 6000, 6400);
-  add(history, "e", 6100, 6900);  // 500 ms after d, though asked 800 ms before
-  CHECK(measured(history).longest_stall_ms == 700);
+  add(history, "e", 6100, 6900);  // the signature of the earlier d does not end its wait
+  CHECK(measured(history).longest_stall_ms == 800);
   CHECK_FALSE(measured(history).stalled_to_the_end);
-  SECTION("one that is refused for good is outstanding no more") {
+  SECTION("a withdrawal that is refused for good waits no more") {
     add(history, "f", 8000, 0, 422);
-    CHECK(measured(history).longest_stall_ms == 700);
+    CHECK(measured(history).longest_stall_ms == 800);
   }
-  SECTION("one that is never signed stalls until the load ends, and that is said") {
+  SECTION("a withdrawal that is never signed waits until the end, and that is said") {
     add(history, "f", 8000, 0);
     CHECK(measured(history).longest_stall_ms == 2000);
     CHECK(measured(history).stalled_to_the_end);
   }
-  SECTION("what is signed after the load counts until its end") {
+  SECTION("a withdrawal that is signed after the load counts in full") {
     add(history, "f", 8500, 14'000);
-    CHECK(measured(history).longest_stall_ms == 1500);
+    CHECK(measured(history).longest_stall_ms == 5500);
   }
 }
 
-TEST_CASE("a blow's stall lies between it and the next one, and says when the load ended first") {
+TEST_CASE("a fault's outage begins before the next fault, and says if it never ended") {
   cluster::History history = a_run();
   add(history, "a", 3900, 4800);
   add(history, "b", 5900, 6100);
@@ -152,6 +152,17 @@ TEST_CASE("a blow's stall lies between it and the next one, and says when the lo
   blows = measured(history).stall_by_blow;
   CHECK(blows.at("coordinator restart").ms == 1000);
   CHECK(blows.at("coordinator restart").to_the_end);
+}
+
+TEST_CASE("a fault's outage in a comparison is the one that the run's verdict states") {
+  cluster::History history = a_run();
+  add_fault(history, "signer", 4000);
+  RunFigures out;
+  engine::note_outages(
+      history, judge::service_outages({{4'000'000, 4'300'000}, {8'000'000, 8'900'000}}),
+      {{0, "signer", 100, true, 300}}, [](const judge::FaultRecord& one) { return one.role; }, out);
+  CHECK(out.stall_by_blow.at("signer").ms == 300);
+  CHECK(out.longest_stall_ms == 900);
 }
 
 TEST_CASE("late counts from the intended start, and only what was signed") {

@@ -242,10 +242,11 @@ TEST_CASE("a compared system that never answers again has an outage until the en
   records.events.phases[1].name = "drain";
   records.events.phases[1].t_us = 10'000'000;
   chaos::engine::RunFigures out;
-  chaos::engine::measure_waits(records, {{0, 2'000'000}, {3'000'000, 40'000'000, true}}, 1000, out);
-  CHECK(out.longest_stall_ms == 7000);
+  chaos::engine::note_outages(
+      records, chaos::judge::service_outages({{0, 2'000'000}, {3'000'000, 40'000'000, true}}), {},
+      nullptr, out);
+  CHECK(out.longest_stall_ms == 37'000);
   CHECK(out.stalled_to_the_end);
-  CHECK(out.late == 1);
 }
 
 TEST_CASE("an escalation on a quorum draws members, and leaves its probes out") {

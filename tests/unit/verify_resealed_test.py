@@ -345,7 +345,7 @@ class DoctoredRuns(DoctoredExploration):
         self.change_run(1, lambda run: run.json(
             "environment.json", lambda found: [found.pop(key) for key in without]))
         run = self.opened(self.forger.files["bundles/00001.tar"])
-        run.files["verdict.json"] = run.files["verdict.json"].replace(b'"wording": 6',
+        run.files["verdict.json"] = run.files["verdict.json"].replace(b'"wording": 7',
                                                                       b'"wording": 4')
         self.forger.files["bundles/00001.tar"] = run.remade(views=4).tar()
 

@@ -115,8 +115,8 @@ class Payouts(Verifiers):
 
 class Rules(Verifiers):
     def test_a_verdict_names_its_rules(self):
-        self.both(self.made("system.tar"), 0, "rules: 4\n", ("--min-rules", "4"))
-        self.both(self.made("system.tar"), 1, "--min-rules asks for 5", ("--min-rules", "5"))
+        self.both(self.made("system.tar"), 0, "rules: 5\n", ("--min-rules", "5"))
+        self.both(self.made("system.tar"), 1, "--min-rules asks for 6", ("--min-rules", "6"))
 
     def test_min_rules_refuses_older_rules(self):
         self.both(self.released("system-pass"), 0, "rules: 1\n", ("--min-rules", "1"))
@@ -223,7 +223,7 @@ class Rules(Verifiers):
     def test_a_broadcast_that_cannot_be_read_is_open_for_both(self):
         forger = self.released("system-pass").edit(
             "state/taps.ndjson", lambda line: line.update(transactions=["00"]), answer=False)
-        self.both(forger.remade(views=1), 0, "rules 4: inconclusive")
+        self.both(forger.remade(views=1), 0, "rules 5: inconclusive")
 
     def test_other_sentences_are_no_forgery_and_no_full_check(self):
         forger = self.made("twice.tar")

@@ -211,7 +211,7 @@ class Continuity(Judged):
         run = killed()
         run.between(3000, result="silent", end=SETTLE_MS)
         self.fails(run, "signing-never-resumed")
-        self.assertEqual(self.verdict["recovery_ms"], {})
+        self.assertIn("was not seen in use again", self.screen)
         self.assertEqual(self.verdict["outages"][0]["service_outage_ms"], SETTLE_MS - 3050)
         self.assertEqual(self.verdict["unanswered"]["withdrawal"]["disturbed"], 32)
         self.assertEqual(self.verdict["latency_ms"]["withdrawal"]["disturbed"]["p99"], 8450)
@@ -405,7 +405,7 @@ class Probes(Judged):
             self.assertEqual(self.status[name], "not-exercised")
             self.assertIn("`probe: %s`" % name, self.screen)
         self.assertIn("rejoin-not-shown", self.limits)
-        self.assertEqual(self.verdict["recovery_ms"], {})
+        self.assertIsNone(self.verdict["outages"][0]["rejoined_ms"])
 
     def test_nothing_may_be_signed_below_the_threshold(self):
         for run in (threshold_probe(p99_ms=100), threshold_probe("SIGSTOP", supervised=True)):
@@ -466,7 +466,10 @@ class Probes(Judged):
     def test_a_restarted_member_must_sign_when_it_is_needed(self):
         run = rejoin_probe(outage_ms=400)
         self.passes(run, "member-rejoins")
-        self.assertEqual(self.verdict["outages"][0]["rejoined_ms"], 2070)
+        first = self.verdict["outages"][0]
+        self.assertEqual(first["rejoined_ms"], 2070)
+        self.assertLess(first["returned_ms"], 2070, "it was ready before its first use")
+        self.assertEqual(self.verdict["recovery_ms"][first["part"]]["max"], first["returned_ms"])
         run.between(5000, 7100, result="error")
         run.ask(5004, end=5100)  # the probe's victim may have helped with this one
         self.fails(run, "member-did-not-rejoin")
@@ -670,7 +673,7 @@ class NoncesOfPayments(Judged):
         path.write_bytes(forger.remade(views=1).tar())
         done, (code, out) = self.tool("verify", path), verified(path)
         self.assertEqual((done.returncode, code), (0, 0), done.stdout + done.stderr + out)
-        found = ["rules 4: fail" in text for text in (done.stdout + done.stderr, out)]
+        found = ["rules 5: fail" in text for text in (done.stdout + done.stderr, out)]
         self.assertEqual(found[0], found[1], done.stdout + done.stderr + out)
         return found[0]
 

@@ -11,11 +11,9 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-void measure_stalls(const History& history, engine::RunFigures& out) {
-  const auto load = engine::load_interval(history);
-  if (!load) return;
+void measure_outages(const History& history, engine::RunFigures& out) {
   const auto name_of = [](const judge::FaultRecord& one) { return one.role + " " + one.recover; };
-  engine::note_stalls(history, signing_stalls(history, *load), *load, name_of, out);
+  engine::note_outages(history, signing_outages(history), {}, name_of, out);
 }
 
 void measure_txids(const History& history, engine::RunFigures& out) {
@@ -93,7 +91,7 @@ void measure_metrics(const History& history, std::uint32_t late_ms, engine::RunF
        judge::payment_waits(history, progress_until(history, first_signed(history))))
     out.late += !wait.unanswered && wait.ms() > late_ms ? 1 : 0;
   for (const TransactionRecord& tx : history.transactions) out.signatures += tx.prevouts.size();
-  measure_stalls(history, out);
+  measure_outages(history, out);
   measure_txids(history, out);
   measure_cpu(history, out);
   measure_traffic(history, out);

@@ -72,19 +72,16 @@ std::vector<judge::Lane> lanes_of(const ClusterEvents& events, std::vector<std::
   return out;
 }
 
-// A signer that is down costs nobody anything, so the outage is the longest time in which nothing
-// was signed. Where the test kept the quorum away on purpose, that time is the test's.
+// A signer that is down costs nobody anything, so a recovery objective is compared with the longest
+// outage. Where the test kept the quorum away on purpose, that time is the test's.
 void describe_outage(const History& history, judge::Details& details) {
   if (std::ranges::any_of(history.experiment.faults, &experiment::FaultRule::over_budget) ||
       std::ranges::none_of(history.faults, &judge::FaultRecord::fired))
     return;
-  judge::Recoveries& outage = details.outages["signing"] = {{0}, 0, 0};
-  const judge::Phases phases = judge::phases_of(history.events);
-  if (!phases.baseline || !phases.drain) return;
-  for (const judge::Interval& stall : signing_stalls(history, {*phases.baseline, *phases.drain})) {
-    const double ms = judge::Wait{stall.from, stall.to}.ms();
-    if (ms > outage.ms.front()) outage = {{ms}, stall.to == *phases.drain ? 1U : 0U};
-  }
+  const judge::OutageLength longest = judge::longest_outage(
+      signing_outages(history),
+      {judge::phases_of(history.events).baseline.value_or(0), judge::kForever});
+  details.outages["signing"] = {{judge::Wait{0, longest.us}.ms()}, longest.open ? 1U : 0U};
 }
 
 Json cluster_words(const ClusterPlan& plan) {

@@ -118,7 +118,7 @@ class Continuity {
       const std::int64_t healed = fault.restarted_us.value_or(*fault.ready_us);
       const std::int64_t from = healed - failover_us;
       if (from < fault.sent_us || !inside(from, healed)) continue;
-      if (!stalls) stalls = signing_stalls(history_, {0, judge::kForever});
+      if (!stalls) stalls = signing_stalls(history_);
       if (judge::one_contains(*stalls, from, healed))
         return out_.inconclusive({"signing-waited-for-healing", {{"at", history_.ref(fault.at)}}});
     }

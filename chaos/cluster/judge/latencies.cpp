@@ -86,27 +86,43 @@ std::optional<double> undisturbed_signed_p99_ms(const History& history) {
   return calm.n == 0 ? std::nullopt : std::optional(calm.p99);
 }
 
-std::vector<judge::Interval> signing_stalls(const History& history, judge::Interval within) {
-  scratch::Index<scratch::Text, judge::Interval>
-      owed;  // by key: until it was signed, or refused for good
+// Of each key, from its first request until it was signed or refused for good.
+static std::vector<judge::Wait> owed_signatures(const History& history) {
+  scratch::Index<scratch::Text, judge::Wait> owed;
   for (const judge::FirstInvoke& op : judge::first_invokes(history))
-    owed[op.key] = {op.invoked_us, judge::kForever};
+    owed[op.key] = {op.invoked_us, judge::kForever, true};
   for (const judge::RecordedOperation& op : history.operations) {
     if (owed.contains(op.key) && !op.get() && !op.conflict() && coordinator_reply(op).refused)
-      owed[op.key].to = std::min(owed[op.key].to, op.answered_us);
+      owed[op.key].end_us = std::min(owed[op.key].end_us, op.answered_us);
   }
-  std::vector<std::int64_t> signed_us;
   const auto times = times_by_key(history, first_signed(history));
   for (const auto& [key, at_us] : times.in_any_order()) {
-    if (owed.contains(key)) signed_us.push_back(owed[key].to = std::max(at_us, owed[key].from));
+    if (owed.contains(key)) owed[key] = {owed[key].start_us, std::max(at_us, owed[key].start_us)};
   }
-  std::vector<judge::Interval> waiting, out;
-  for (const auto& [key, time] : owed.in_any_order()) waiting.push_back(time);
-  for (const judge::Interval& stall : judge::stalls_between(waiting, signed_us)) {
-    const judge::Interval clipped{std::max(stall.from, within.from), std::min(stall.to, within.to)};
-    if (clipped.from < clipped.to) out.push_back(clipped);
-  }
+  std::vector<judge::Wait> out;
+  for (const auto& [key, wait] : owed.in_order()) out.push_back(wait);
+  std::ranges::stable_sort(out, {}, &judge::Wait::start_us);
   return out;
+}
+
+std::vector<judge::Interval> signing_stalls(const History& history) {
+  std::vector<judge::Interval> waiting;
+  std::vector<std::int64_t> signed_us;
+  for (const judge::Wait& wait : owed_signatures(history)) {
+    waiting.push_back({wait.start_us, wait.end_us});
+    if (!wait.unanswered) signed_us.push_back(wait.end_us);
+  }
+  return judge::stalls_between(waiting, signed_us);
+}
+
+std::vector<judge::ServiceOutage> signing_outages(const History& history) {
+  const std::int64_t end_us = std::max(judge::unanswered_until(history).value_or(0),
+                                       judge::phases_of(history.events).drain.value_or(0));
+  std::vector<judge::Wait> waits = owed_signatures(history);
+  for (judge::Wait& wait : waits) {
+    if (wait.end_us == judge::kForever) wait.end_us = std::max(end_us, wait.start_us);
+  }
+  return judge::service_outages(waits);
 }
 
 }  // namespace roulette::chaos::cluster

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "chaos/cluster/judge/history.h"
+#include "chaos/judge/outages.h"
 
 namespace roulette::chaos::cluster {
 
@@ -74,8 +75,9 @@ void measure_cluster(const History& history, judge::Verdict& verdict);
 // Request (intended start) to the ledger holding its signature, undisturbed, p99 in ms; nothing
 // without a sample.
 [[nodiscard]] std::optional<double> undisturbed_signed_p99_ms(const History& history);
-// Maximal spans inside `within` with something outstanding and nothing reaching `signed`.
-[[nodiscard]] std::vector<judge::Interval> signing_stalls(const History& history,
-                                                          judge::Interval within);
+// Maximal spans with something outstanding and nothing reaching `signed`.
+[[nodiscard]] std::vector<judge::Interval> signing_stalls(const History& history);
+// A withdrawal succeeds when it is signed.
+[[nodiscard]] std::vector<judge::ServiceOutage> signing_outages(const History& history);
 
 }  // namespace roulette::chaos::cluster

@@ -2,6 +2,7 @@
 #include "chaos/engine/comparison/comparison.h"
 
 #include <algorithm>
+#include <set>
 
 #include "chaos/engine/comparison/variant_kind.h"
 #include "chaos/judge/run_journal.h"
@@ -13,26 +14,17 @@ double ms(std::int64_t us) {
   return static_cast<double>(us) / 1000.0;
 }
 
-// By kind of fault: of each stall, what lies between that fault and the next.
-std::map<std::string, BlowStall> by_blow(const judge::RunRecords& records, FaultName name_of,
-                                         const std::vector<judge::Interval>& stalls,
-                                         judge::Interval within) {
-  std::vector<std::pair<std::int64_t, std::string>> blows;
-  for (const judge::FaultRecord& fault : records.faults) {
-    if (fault.fired) blows.emplace_back(fault.sent_us, name_of(fault));
-  }
-  std::sort(blows.begin(), blows.end());
-  std::map<std::string, BlowStall> out;
-  for (std::size_t i = 0; i < blows.size(); ++i) {
-    const std::int64_t until = i + 1 < blows.size() ? blows[i + 1].first : within.to;
-    BlowStall& longest = out[blows[i].second];
-    for (const judge::Interval& stall : stalls) {
-      const std::int64_t from = std::max(stall.from, blows[i].first);
-      const std::int64_t to = std::min(stall.to, until);
-      if (ms(to - from) > longest.ms) longest = {ms(to - from), to == within.to};
-    }
-  }
-  return out;
+// The figures from what every workload has: the waits of its operations.
+void measure_waits(const judge::JudgedRun& run, std::uint32_t late_ms, RunFigures& out) {
+  out.no_cpu = out.no_traffic = "it is measured only in the built-in cluster";
+  out.signatures = out.settled;
+  const judge::Details details = run.details();
+  for (const judge::Wait& wait : details.waits)
+    out.late += !wait.unanswered && wait.ms() > late_ms ? 1 : 0;
+  // Parts have different names in each system, so the signal names the fault.
+  note_outages(
+      *run.records, details.service_outages, run.verdict.outages,
+      [](const judge::FaultRecord& one) { return one.signal + " " + one.recover; }, out);
 }
 
 }  // namespace
@@ -42,42 +34,33 @@ std::optional<double> RunFigures::p99_ratio() const {
   return *p99_ms.disturbed / *p99_ms.undisturbed;
 }
 
-std::optional<judge::Interval> load_interval(const judge::RunRecords& records) {
+void note_outages(const judge::RunRecords& records,
+                  const std::vector<judge::ServiceOutage>& outages,
+                  const std::vector<judge::Outage>& stated, FaultName name_of, RunFigures& out) {
   const judge::Phases phases = judge::phases_of(records.log());
-  if (!phases.baseline || !phases.drain) return std::nullopt;
-  return judge::Interval{*phases.baseline, *phases.drain};
-}
-
-void note_stalls(const judge::RunRecords& records, const std::vector<judge::Interval>& stalls,
-                 judge::Interval load, FaultName name_of, RunFigures& out) {
+  if (!phases.baseline || !phases.drain) return;
   out.has_load = true;
-  for (const judge::Interval& stall : stalls) {
-    if (ms(stall.to - stall.from) <= out.longest_stall_ms) continue;
-    out.longest_stall_ms = ms(stall.to - stall.from);
-    out.stalled_to_the_end = stall.to == load.to;
+  const judge::OutageLength longest =
+      judge::longest_outage(outages, {*phases.baseline, judge::kForever});
+  out.longest_stall_ms = ms(longest.us);
+  out.stalled_to_the_end = longest.open;
+  std::set<std::int64_t> fault_times_us{judge::kForever};
+  for (const judge::FaultRecord& fault : records.faults) {
+    if (fault.fired) fault_times_us.insert(fault.sent_us);
   }
-  out.stall_by_blow = by_blow(records, name_of, stalls, load);
-}
-
-void measure_waits(const judge::RunRecords& records, const std::vector<judge::Wait>& waits,
-                   std::uint32_t late_ms, RunFigures& out) {
-  out.no_cpu = out.no_traffic = "it is measured only in the built-in cluster";
-  out.signatures = out.settled;
-  const auto load = load_interval(records);
-  if (!load) return;
-  std::vector<judge::Interval> waiting;
-  std::vector<std::int64_t> successes_us;
-  for (const judge::Wait& wait : waits) {
-    out.late += !wait.unanswered && wait.ms() > late_ms ? 1 : 0;
-    if (wait.start_us >= load->to) continue;
-    waiting.push_back({wait.start_us, std::min(wait.end_us, load->to)});
-    if (!wait.unanswered && wait.end_us < load->to) successes_us.push_back(wait.end_us);
+  std::map<std::uint64_t, std::int64_t> stated_ms;
+  for (const judge::Outage& one : stated) {
+    if (one.service_outage_ms)
+      stated_ms[one.fault_id] = std::max(stated_ms[one.fault_id], *one.service_outage_ms);
   }
-  const std::vector<judge::Interval> found = judge::stalls_between(waiting, successes_us);
-  // Parts have different names in each system, so the signal names the fault.
-  note_stalls(
-      records, found, *load,
-      [](const judge::FaultRecord& one) { return one.signal + " " + one.recover; }, out);
+  for (const judge::FaultRecord& fault : records.faults) {
+    if (!fault.fired) continue;
+    judge::OutageLength after =
+        judge::longest_outage(outages, {fault.sent_us, *fault_times_us.upper_bound(fault.sent_us)});
+    if (stated_ms.contains(fault.fault_id)) after.us = stated_ms.at(fault.fault_id) * 1000;
+    BlowStall& most = out.stall_by_blow[name_of(fault)];
+    if (ms(after.us) > most.ms) most = {ms(after.us), after.open};
+  }
 }
 
 Result<RunFigures> run_figures(const std::string& run_dir, const judge::Verdict& verdict,
@@ -104,7 +87,7 @@ Result<RunFigures> run_figures(const std::string& run_dir, const judge::Verdict&
   if (const VariantKind* kind = variant_kind_of(judged->records->experiment))
     kind->measure(*judged->records, late_ms, out);
   else
-    measure_waits(*judged->records, judged->details().waits, late_ms, out);
+    measure_waits(*judged, late_ms, out);
   return out;
 }
 

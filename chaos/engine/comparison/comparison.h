@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/latency.h"
+#include "chaos/judge/outages.h"
 #include "chaos/judge/run_records.h"
 #include "chaos/judge/verdict.h"
 
@@ -24,7 +24,7 @@ struct Pair {  // milliseconds, of the phase before the first fault and of the o
 
 struct BlowStall {
   double ms = 0;
-  bool to_the_end = false;  // not over when the load was
+  bool to_the_end = false;  // no operation succeeded afterwards
 };
 
 // One run.
@@ -37,8 +37,8 @@ struct RunFigures {
   std::uint64_t faults_proven = 0, signatures = 0;
   double availability = 0;
   double longest_stall_ms = 0;
-  bool has_load = false;            // else no stall was measured
-  bool stalled_to_the_end = false;  // that stall was not over when the load was
+  bool has_load = false;            // else no outage was measured
+  bool stalled_to_the_end = false;  // no operation succeeded after that outage
   std::map<std::string, BlowStall> stall_by_blow;  // "signer restart", "ledger wiped"
   Pair p50_ms, p99_ms;
   std::map<std::string, judge::Quantiles> recovery_ms;
@@ -53,15 +53,12 @@ struct RunFigures {
 // Of a finished run's folder, judged already.
 [[nodiscard]] Result<RunFigures> run_figures(const std::string& run_dir,
                                              const judge::Verdict& verdict, std::uint32_t late_ms);
-// The time of the load; nothing if the records do not show it.
-[[nodiscard]] std::optional<judge::Interval> load_interval(const judge::RunRecords& records);
-// Sets the longest stall, and the longest after each kind of fault.
+// Sets the longest outage, and the longest after each kind of fault. `stated` are the verdict's
+// outages; that of another fault is the longest one that begins before the next fault.
 using FaultName = std::string (*)(const judge::FaultRecord&);
-void note_stalls(const judge::RunRecords& records, const std::vector<judge::Interval>& stalls,
-                 judge::Interval load, FaultName name_of, RunFigures& out);
-// The figures from what every workload has: the waits of its operations.
-void measure_waits(const judge::RunRecords& records, const std::vector<judge::Wait>& waits,
-                   std::uint32_t late_ms, RunFigures& out);
+void note_outages(const judge::RunRecords& records,
+                  const std::vector<judge::ServiceOutage>& outages,
+                  const std::vector<judge::Outage>& stated, FaultName name_of, RunFigures& out);
 
 // The mean of n values with the interval that holds it with 95 % (Student's t, n - 1 degrees);
 // nothing of no values, and no interval of one.

@@ -14,7 +14,7 @@ namespace {
 struct VariantOutage {
   std::string name;
   double longest_ms = 0;
-  bool to_the_end = false;  // it was not over when the load ended
+  bool to_the_end = false;  // it was not over when the run ended
 
   [[nodiscard]] std::string text() const {
     return formatted("%s%.0f ms", to_the_end ? "more than " : "", longest_ms);
@@ -57,8 +57,7 @@ html::FirstScreen comparison_first_screen(const Comparison& comparison) {
           .result = word,
           .happened = html::with_amounts_in_btc(not_passed) +
                       (outages.empty() ? "No outage was measured."
-                                       : "The longest time without a " + comparison.completion +
-                                             " was " + each + "."),
+                                       : "The longest outage was " + each + "."),
           .strength = counted(runs, "run") + " under the same load and schedule, with " +
                       counted(faults, "proven fault") + " in all." +
                       (fewest < 2 ? " With one run each, a difference may be chance." : "") +
@@ -85,8 +84,8 @@ std::string outage_bars(const Comparison& comparison) {
                                 html::tag("td", bar + html::escaped(one.text())));
   }
   if (rows.empty()) return "";
-  return html::table_of("The longest time in which " + comparison.operations +
-                            " waited and none was completed, over all runs",
+  return html::table_of("The longest time from a request until the " + comparison.completion +
+                            " of that request or a later one, over all runs",
                         {"variant", "outage"}, rows, "bars");
 }
 

@@ -248,16 +248,16 @@ std::uint64_t requested(const VariantFigures& variant) {
   return sum;
 }
 
-// "its longest time without a signature was 812 ms": the mean of the repeats where there are some.
-std::string stall_words(const Comparison& comparison, const VariantFigures& variant) {
+// "longest outage 812 ms", as in the table. Repeats are compared by their mean.
+std::string stall_words(const VariantFigures& variant) {
   const auto interval = interval_of(variant, "longest_stall_ms");
   if (!interval) return "no outage was measured";
-  std::string out =
-      "longest time without a " + comparison.completion + " " + text(interval->mean, 0) + " ms";
+  std::string out = "longest outage " + text(over_repeats(variant, "longest_stall_ms"), 0) + " ms";
+  if (stalled_to_the_end(variant)) out += ", not over when the run ended";
   if (interval->half_width)
-    out += " (95 %: " + text(std::max(0.0, interval->low()), 0) + " to " +
+    out += "; mean of the runs " + text(interval->mean, 0) +
+           " ms (95 %: " + text(std::max(0.0, interval->low()), 0) + " to " +
            text(interval->high(), 0) + ", n=" + std::to_string(interval->n) + ")";
-  if (stalled_to_the_end(variant)) out += ", not over when the load ended";
   return out;
 }
 
@@ -433,7 +433,7 @@ std::string sentence_of(const Comparison& comparison, const VariantFigures& vari
   const VariantFigures* reference = reference_of(comparison);
   std::string out = variant.name + ": ";
   if (variant.repeats.empty()) return out + "none of its runs produced records.";
-  out += outcome_words(comparison, variant) + "; " + stall_words(comparison, variant);
+  out += outcome_words(comparison, variant) + "; " + stall_words(variant);
   if (reference != nullptr && reference != &variant && !reference->repeats.empty())
     out += ", " + against(variant, *reference);
   return out + latency_words(variant) + ".";
@@ -530,7 +530,7 @@ std::string comparison_table(const Comparison& comparison) {
     out += wrapped("not run: " + one.name + ": " + one.why);
   const TableRows blows = blow_rows(comparison);
   if (blows.size() > 2)
-    out += "\nlongest outage after each fault, ms (>: not over when the load ended)\n" +
+    out += "\nlongest outage after each fault, ms (>: not over when the run ended)\n" +
            blow_tables(blows);
   out += "\n";
   for (const VariantFigures& variant : comparison.variants)

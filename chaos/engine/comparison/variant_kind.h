@@ -26,7 +26,7 @@ struct VariantKind {
                               const std::vector<std::string>& chosen) = nullptr;
   // One for each variant. An error: none of them can run.
   Result<std::vector<VariantSetup>> (*find_setups)(const ComparePlan&, const FlagValues&) = nullptr;
-  // In place of measure_waits().
+  // In place of the figures from the verdict's details.
   void (*measure)(const judge::RunRecords&, std::uint32_t late_ms, RunFigures& out) = nullptr;
 };
 

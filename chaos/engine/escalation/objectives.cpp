@@ -58,9 +58,9 @@ StepResult judge_step(const judge::Verdict& verdict, const Objectives& objective
           describe_objective("p99", p99, *objectives.p99_ms, "ms"));
   }
   if (objectives.recovery_ms) {
-    // A part whose return was not shown has no recovery time, but its fault has an outage.
+    // A part can be ready long before clients are served.
     for (const judge::Outage& outage : verdict.outages) {
-      if (verdict.recovery_ms.contains(outage.part) || !outage.service_outage_ms) continue;
+      if (!outage.service_outage_ms) continue;
       const auto ms = static_cast<double>(*outage.service_outage_ms);
       weigh(share_of(ms, *objectives.recovery_ms),
             describe_objective(("outage after " + outage.part).c_str(), ms, *objectives.recovery_ms,

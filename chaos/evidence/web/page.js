@@ -409,13 +409,13 @@ function latency(data, tools) {
             ["phase", `#${operations}`, "#p50", "#p99", "#max", "#% within 1 s"], phases) +
       table("Latency, ms. From rules 2 on, a request that was never answered counts until the run ended.",
             ["what", "phase", "#n", "#unanswered", "#p50", "#p95", "#p99", "#max"], rows) +
-      table(data.labels.recovery ?? "Recovery, ms: from the fault until ready again, including the restart delay",
+      table("Recovery, ms: from the fault until ready again, including the restart delay",
             ["role", "#n", "#p50", "#p99", "#max"], recovery) + outages(data);
 }
 
 function outages(data) {
   return data.outages.length === 0 ? "" : `<h3>Outage of each fault</h3>${list(data.outages)}` +
-      '<p class="note">A service outage is the longest time in which clients waited and no request succeeded.</p>';
+      '<p class="note">An outage lasts from a request until that request or a later one succeeds.</p>';
 }
 
 function indeterminate(data) {

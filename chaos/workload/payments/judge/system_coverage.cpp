@@ -25,49 +25,55 @@ judge::FirstSuccess first_acceptances(const Payments& payments) {
   return judge::first_success_among(std::move(accepted));
 }
 
-// Each time in which a client waited and no order was accepted.
-std::vector<judge::Interval> stalls_of(const Payments& payments) {
-  std::map<std::string, judge::Interval> orders;
-  std::vector<std::int64_t> accepted_us;
+// Of each order, from its first request until it was accepted or refused.
+std::vector<judge::Wait> order_waits(const Payments& payments) {
+  std::map<std::string, judge::Wait> orders;
   for (const Attempt& attempt : payments.attempts) {
-    judge::Interval& order =
-        orders.emplace(attempt.order, judge::Interval{judge::kForever, judge::kForever})
+    judge::Wait& order =
+        orders.emplace(attempt.order, judge::Wait{attempt.sent_us, judge::kForever, true})
             .first->second;
-    order.from = std::min(order.from, attempt.sent_us);
-    if (attempt.outcome == AttemptOutcome::Accepted) accepted_us.push_back(attempt.ended_us);
-    if (attempt.outcome == AttemptOutcome::Accepted || attempt.outcome == AttemptOutcome::Refused)
-      order.to = std::min(order.to, attempt.ended_us);
+    order.start_us = std::min(order.start_us, attempt.sent_us);
+    const bool accepted = attempt.outcome == AttemptOutcome::Accepted;
+    if ((accepted || attempt.outcome == AttemptOutcome::Refused) && attempt.ended_us < order.end_us)
+      order = {order.start_us, attempt.ended_us, !accepted};
   }
-  std::vector<judge::Interval> waiting;
-  for (const auto& [id, order] : orders)
-    waiting.push_back({order.from, order.to == judge::kForever ? payments.end_us : order.to});
-  return judge::stalls_between(waiting, accepted_us);
+  std::vector<judge::Wait> out;
+  for (auto& [id, order] : orders) {
+    if (order.end_us == judge::kForever) order.end_us = payments.end_us;
+    out.push_back(order);
+  }
+  std::ranges::stable_sort(out, {}, &judge::Wait::start_us);
+  return out;
 }
 
-// The longest stall between the fault and the first order that was accepted after its recovery.
-std::int64_t outage_us(const judge::FaultRecord& fault, const Payments& payments,
-                       const std::vector<judge::Interval>& stalls,
-                       const judge::FirstSuccess& first_acceptance) {
-  const std::int64_t until_us =
-      first_acceptance(fault.ready_us.value_or(payments.end_us)).value_or(payments.end_us);
-  std::int64_t longest = 0;
-  for (const judge::Interval& stall : judge::ending_from(stalls, fault.sent_us)) {
-    if (stall.from >= until_us) break;
-    longest = std::max(longest, stall.to - std::max(stall.from, fault.sent_us));
+// Before `kMetricRules`, the acceptance of any order ended an outage.
+std::vector<judge::ServiceOutage> former_outages(const Payments& payments) {
+  std::vector<judge::Interval> waiting;
+  for (const judge::Wait& wait : order_waits(payments))
+    waiting.push_back({wait.start_us, wait.end_us});
+  std::vector<std::int64_t> accepted_us;
+  for (const Attempt& attempt : payments.attempts) {
+    if (attempt.outcome == AttemptOutcome::Accepted) accepted_us.push_back(attempt.ended_us);
   }
-  return longest;
+  std::vector<judge::ServiceOutage> out;
+  for (const judge::Interval& stall : judge::stalls_between(waiting, accepted_us))
+    out.push_back({stall});
+  return out;
 }
 
 void describe_outages(const SystemHistory& history, const Payments& payments,
                       judge::Assessment& out) {
-  const std::vector<judge::Interval> stalls = stalls_of(payments);
+  const std::vector<judge::ServiceOutage> outages =
+      history.rules < judge::kMetricRules ? former_outages(payments) : order_outages(payments);
   const judge::FirstSuccess first_acceptance = first_acceptances(payments);
   std::set<std::string> unproven;
   for (const judge::FaultRecord& fault : history.faults) {
     if (!fault.fired) continue;
+    const std::int64_t until_us =
+        first_acceptance(fault.ready_us.value_or(payments.end_us)).value_or(payments.end_us);
     judge::Outage outage{fault.fault_id, fault.victim, std::nullopt,
                          fault.ready_us && judge::return_is_proven(history, fault),
-                         outage_us(fault, payments, stalls, first_acceptance) / 1000};
+                         judge::longest_outage(outages, {fault.sent_us, until_us}).us / 1000};
     if (fault.ready_us) outage.returned_ms = (*fault.ready_us - fault.sent_us) / 1000;
     if (fault.ready_us && !outage.return_proven) unproven.insert(fault.victim);
     out.verdict.outages.push_back(std::move(outage));
@@ -178,6 +184,10 @@ void claim_senders(const SystemHistory& history, judge::Assessment& out) {
 }
 
 }  // namespace
+
+std::vector<judge::ServiceOutage> order_outages(const Payments& payments) {
+  return judge::service_outages(order_waits(payments));
+}
 
 void describe_coverage(const SystemHistory& history, judge::Assessment& out) {
   const Payments& payments = history.payments;

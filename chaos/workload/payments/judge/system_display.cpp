@@ -179,6 +179,7 @@ void describe_system(const SystemHistory& history, judge::Details& details) {
       accepted.push_back(&op);
   }
   judge::describe_lanes(history, "promise", accepted, details);
+  details.service_outages = order_outages(history.payments);
   details.outages = service_recoveries(history);
   details.members_up = judge::parts_up(history);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "chaos/judge/checker.h"
+#include "chaos/judge/outages.h"
 #include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/wording.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
@@ -63,5 +64,8 @@ void describe_coverage(const SystemHistory& history, judge::Assessment& out);
 void describe_system(const SystemHistory& history, judge::Details& details);
 
 [[nodiscard]] std::span<const judge::Wording> system_wording();
+
+// An order succeeds when it is accepted.
+[[nodiscard]] std::vector<judge::ServiceOutage> order_outages(const Payments& payments);
 
 }  // namespace roulette::chaos::workload::payments

@@ -35,18 +35,20 @@ std::optional<judge::Interval> counted_part(const SigningHistory& history,
 
 // The first digest of the outage, and the first one after it that was signed.
 std::vector<std::size_t> requests_around(const SigningHistory& history,
-                                         const SigningOutage& outage) {
-  std::vector<std::size_t> out = outage.first->requests;
+                                         const judge::ServiceOutage& outage) {
+  const Digest* first = history.wanted[outage.first];
+  std::vector<std::size_t> out = first->requests;
   for (const Digest* digest : history.first_sent_in({outage.time.from, judge::kForever})) {
-    if (digest == outage.first || !digest->signed_by || digest->until_us < outage.time.to) continue;
+    if (digest == first || !digest->signed_by || digest->until_us < outage.time.to) continue;
     out.push_back(*digest->signed_by);
     break;
   }
   return out;
 }
 
-void report_outage(SigningJudgement& judged, judge::Findings& findings, const SigningOutage& outage,
-                   const judge::Interval& part, std::int64_t length_us) {
+void report_outage(SigningJudgement& judged, judge::Findings& findings,
+                   const judge::ServiceOutage& outage, const judge::Interval& part,
+                   std::int64_t length_us) {
   const SigningHistory& history = judged.history;
   if (const std::optional<judge::Finding> doubt = outage_doubt(judged, part, length_us)) {
     if (findings.usable()) findings.inconclusive(*doubt);  // once is enough
@@ -56,7 +58,7 @@ void report_outage(SigningJudgement& judged, judge::Findings& findings, const Si
   judge::Finding found(open ? "signing-never-resumed" : "signing-outage",
                        {{"outage_ms", length_us / 1000},
                         {"objective_ms", history.plan().objectives.outage_ms},
-                        {"at", history.ref(outage.first->at)}});
+                        {"at", history.ref(history.wanted[outage.first]->at)}});
   std::int64_t last_fault_us = 0;  // the likely cause, even if it was over by then
   for (const judge::FaultRecord& fault : history.faults) {
     if (fault.fired && fault.sent_us <= part.from)
@@ -75,7 +77,7 @@ std::int64_t check_outages(SigningJudgement& judged, judge::Findings& findings,
                            const judge::Interval& able) {
   const SigningHistory& history = judged.history;
   std::int64_t longest_us = 0, reported_until_us = 0;
-  for (const SigningOutage& outage : judged.outages_after(able.from)) {
+  for (const judge::ServiceOutage& outage : judge::outages_after(judged.outages, able.from)) {
     if (outage.time.from >= able.to) break;
     const auto part = counted_part(history, outage.time, able);
     if (!part) continue;
@@ -117,7 +119,7 @@ void check_signs_again(const SigningJudgement& judged, judge::Findings& findings
   if (lost_us != judge::kForever)
     judged.waive("quorum-returns", "faults", judge::Finding("quorum-lost-for-good"));
   if (lost_us == judge::kForever && ended_during_outage(history)) {
-    const SigningOutage& last = *std::ranges::find(judged.outages, true, &SigningOutage::open);
+    const auto& last = *std::ranges::find(judged.outages, true, &judge::ServiceOutage::open);
     return findings.inconclusive(
         {"ended-during-outage", {{"outage_ms", (last.time.to - last.time.from) / 1000}}});
   }
@@ -301,7 +303,7 @@ void check_served(const SigningJudgement& judged, const std::vector<judge::Inter
 // An outage that the objective does not count is still reported.
 void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
   const judge::Interval* longest = nullptr;
-  for (const SigningOutage& outage : judged.outages) {
+  for (const judge::ServiceOutage& outage : judged.outages) {
     if (longest == nullptr || outage.time.to - outage.time.from > longest->to - longest->from)
       longest = &outage.time;
   }
@@ -343,33 +345,18 @@ std::optional<judge::Finding> outage_doubt(const SigningJudgement& judged,
 
 // Backwards in time, so that the first signature for any later digest is known. An outage ends with
 // that signature, or earlier if nothing was being requested any more when its digest was sent.
-std::vector<SigningOutage> signing_outages(const SigningHistory& history) {
-  std::vector<SigningOutage> out;
-  const Digest* next_signed = nullptr;
-  std::int64_t waited_until_us = 0;  // for the digests that were sent before `next_signed`
-  for (auto place = history.wanted.rbegin(); place != history.wanted.rend(); ++place) {
-    const Digest& digest = **place;
+std::vector<judge::ServiceOutage> signing_outages(const SigningHistory& history) {
+  std::vector<judge::Wait> waits;
+  std::vector<std::size_t> places;
+  for (std::size_t i = 0; i < history.wanted.size(); ++i) {
+    const Digest& digest = *history.wanted[i];
     if (digest.purpose == "first") continue;  // before the load, the signer may still be starting
-    std::int64_t to_us = digest.until_us;
-    if (digest.signed_by && (next_signed == nullptr || digest.until_us <= next_signed->until_us)) {
-      next_signed = &digest;
-      waited_until_us = 0;
-    } else {
-      to_us = waited_until_us = std::max(waited_until_us, digest.until_us);
-      if (next_signed != nullptr && to_us >= next_signed->sent_us) to_us = next_signed->until_us;
-    }
-    while (!out.empty() && out.back().time.to <= to_us && (!out.back().open || !next_signed))
-      out.pop_back();
-    out.push_back({{digest.sent_us, to_us}, &digest, next_signed == nullptr});
+    waits.push_back({digest.sent_us, digest.until_us, !digest.signed_by});
+    places.push_back(i);
   }
-  std::ranges::reverse(out);
+  std::vector<judge::ServiceOutage> out = judge::service_outages(waits);
+  for (judge::ServiceOutage& outage : out) outage.first = places[outage.first];
   return out;
-}
-
-// Outages end in the order in which they begin, except for the last one if it is open.
-std::span<const SigningOutage> SigningJudgement::outages_after(std::int64_t t_us) const {
-  const auto is_over = [&](const SigningOutage& one) { return !one.open && one.time.to <= t_us; };
-  return {std::ranges::partition_point(outages, is_over), outages.end()};
 }
 
 void quorum_continuity(SigningJudgement& judged, judge::Findings& findings) {

@@ -94,7 +94,7 @@ bool may_hide_outage(const SigningJudgement& judged, const judge::FaultRecord& c
       judge::part_named(history, history.part_of(cut.victim)) != nullptr)
     return false;
   const std::int64_t healed_us = cut.restarted_us.value_or(judge::kForever);
-  for (const SigningOutage& outage : judged.outages_after(cut.sent_us)) {
+  for (const judge::ServiceOutage& outage : judge::outages_after(judged.outages, cut.sent_us)) {
     if (outage.time.from >= healed_us) break;
     const std::int64_t to_us = std::min(outage.time.to, healed_us);
     if (to_us - std::max(outage.time.from, cut.sent_us) > history.outage_limit_us()) return true;

@@ -108,7 +108,7 @@ void leave_open(const SigningHistory& history, const judge::Source& damaged,
 void check_signing(const SigningHistory& history, judge::Assessment& out) {
   judge::Verdict& verdict = out.verdict;
   verdict.coverage.points_observed = judge::observed_points(history);
-  out.recovery_measured = true;
+  out.recovery_measured = history.rules < judge::kMetricRules;
   const auto damaged = std::ranges::find(history.sources, false, &judge::Source::complete);
   if (damaged != history.sources.end()) return leave_open(history, *damaged, out);
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};

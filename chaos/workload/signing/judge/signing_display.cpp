@@ -50,7 +50,6 @@ Json signing_words(const experiment::SystemPlan& system) {
       {"done_noun", "signature"},
       {"members",
        {{"what", "members that are up"}, {"all", members}, {"threshold", plan.quorum.threshold}}},
-      {"recovery", "Recovery, ms: from the signal until the part was shown to work again"},
       {"preflight", "No fault is injected before a first signature has verified."},
       {"fault_proof", judge::kOwnSystemFaultProof},
       {"not_claimed",
@@ -149,10 +148,11 @@ judge::Rows<std::vector<std::string>> request_table(const SigningHistory& histor
 }
 
 // The longest outage that no threshold probe caused. One that lasted to the end never recovered.
-judge::Recoveries outages_of(const SigningHistory& history) {
+judge::Recoveries outages_of(const SigningHistory& history,
+                             const std::vector<judge::ServiceOutage>& outages) {
   judge::Recoveries out{{0}, 0, 0};
   const std::vector<ProbeRun> probes = fired_probes(history, "threshold-enforced");
-  for (const SigningOutage& outage : signing_outages(history)) {
+  for (const judge::ServiceOutage& outage : outages) {
     std::int64_t from_us = outage.time.from;
     for (const ProbeRun& probe : probes) {
       if (probe.time.from < outage.time.to && probe.time.to > from_us)
@@ -199,7 +199,8 @@ void describe_signing(const SigningHistory& history, judge::Details& details) {
   details.prompt = prompt_signatures(details.waits);
   details.unknown = unknown_outcomes(history);
   details.requests = request_table(history);
-  details.outages["signing"] = outages_of(history);
+  details.service_outages = signing_outages(history);
+  details.outages["signing"] = outages_of(history, details.service_outages);
   std::vector<const judge::ClientRequest*> successes;
   for (const SignRequest& request : history.requests) {
     if (request.valid) successes.push_back(&request);

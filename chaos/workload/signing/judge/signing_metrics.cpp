@@ -1,6 +1,6 @@
 // Latency, outage and time to rejoin of a signing run: see signing_rules.h.
 //
-// Invariant: a signer has recovered when it signs a fresh digest, never when its port opens.
+// Invariant: the time until a part is ready and the time until its first use are two figures.
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -44,16 +44,6 @@ std::int64_t effect_until_us(const SigningHistory& history, const judge::FaultRe
   return out;
 }
 
-std::int64_t outage_after_us(const SigningJudgement& judged, const judge::FaultRecord& fault) {
-  const std::int64_t until_us = effect_until_us(judged.history, fault);
-  std::int64_t out = 0;
-  for (const SigningOutage& outage : judged.outages_after(fault.sent_us)) {
-    if (outage.time.from >= until_us) break;
-    out = std::max(out, outage.time.to - std::max(outage.time.from, fault.sent_us));
-  }
-  return out;
-}
-
 // The others can sign without a member, so its return shows only when it is needed.
 std::optional<std::int64_t> works_again_us(const SigningJudgement& judged,
                                            const judge::FaultRecord& fault) {
@@ -73,7 +63,10 @@ void measure_each_fault(const SigningJudgement& judged) {
     const auto since = [&](const std::optional<std::int64_t>& t_us) {
       return t_us ? std::optional((*t_us - fault.sent_us) / 1000) : std::nullopt;
     };
-    const std::int64_t outage_us = outage_after_us(judged, fault);
+    const std::int64_t outage_us =
+        judge::longest_outage(judged.outages,
+                              {fault.sent_us, effect_until_us(judged.history, fault)})
+            .us;
     const auto works_us = works_again_us(judged, fault);
     verdict.outages.push_back({fault.fault_id, fault.victim, since(fault.ready_us),
                                works_us.has_value(), outage_us / 1000, fault.signal,
@@ -91,6 +84,7 @@ void measure_each_fault(const SigningJudgement& judged) {
     for (const auto& [id, ms] : by_fault) values.push_back(ms);
     verdict.by_signal[signal] = {judge::quantiles(values), judge::quantiles(by_signal[signal])};
   }
+  if (!judged.out.recovery_measured) return;
   for (const auto& [part, values] : by_part) verdict.recovery_ms[part] = judge::quantiles(values);
 }
 

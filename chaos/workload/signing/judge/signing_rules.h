@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/judge/outages.h"
 #include "chaos/workload/signing/judge/quorum_timeline.h"
 #include "chaos/workload/signing/judge/signing_cause.h"
 #include "chaos/workload/signing/judge/signing_records.h"
@@ -30,26 +31,16 @@ struct SigningViolation {
   SigningCause cause = {};
 };
 
-// A time in which digests were requested, and none of them or of any later one was signed. An
-// answer for an earlier digest does not end it.
-struct SigningOutage {
-  judge::Interval time;
-  const Digest* first = nullptr;
-  bool open = false;  // no signature followed
-};
-
 struct SigningJudgement {
   const SigningHistory& history;
   judge::Assessment& out;
   std::vector<Stretch> timeline;
-  std::vector<SigningOutage> outages;  // in the order of time; none lies within another
+  std::vector<judge::ServiceOutage> outages;
   ToolTime tool_time{history, timeline};
   std::vector<SigningViolation> incidents = {};
   std::map<const judge::FaultRecord*, std::int64_t> rejoined_us =
       {};  // when its victim was needed, and signed
 
-  // Includes every outage that ends after this time, and few others.
-  [[nodiscard]] std::span<const SigningOutage> outages_after(std::int64_t t_us) const;
   void violated(judge::Findings& findings, SigningViolation incident);
   [[nodiscard]] bool has_claims() const { return history.rules >= judge::kClaimRules; }
   // For the findings that older rules printed as limits. A new one goes to `out.state()`.
@@ -119,7 +110,8 @@ void check_earlier_slots(SigningJudgement& judged, judge::Findings& findings);
 void check_signature_form(const SigningJudgement& judged);
 
 // ---- continuity_rule.cpp ----
-[[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
+// Their `first` is an index into `history.wanted`.
+[[nodiscard]] std::vector<judge::ServiceOutage> signing_outages(const SigningHistory& history);
 // Why an outage that is longer than the objective is not held against the signer; else nothing.
 [[nodiscard]] std::optional<judge::Finding> outage_doubt(const SigningJudgement& judged,
                                                          const judge::Interval& time,
