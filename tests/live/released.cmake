@@ -20,8 +20,13 @@ tool_test(NAME "a run of an earlier release can still be bundled"
 tool_test(NAME "a programme and a baseline count the worse result of an earlier release's bundle"
   TIMEOUT 120 COMMAND released_bundles_test.py ReleasedRuns.test_worse_counts)
 
+tool_test(NAME "the live page shows the outages and the baseline of a stored run's own records"
+  TIMEOUT 120 COMMAND released_page_test.py ReleasedPages)
+
 tool_test(NAME "the governance folder of an earlier release is read and continued" TIMEOUT 60
   COMMAND released_folders_test.py Governance)
+tool_test(NAME "the comparison of an earlier release is attached to a report" TIMEOUT 60
+  COMMAND released_folders_test.py Comparison)
 tool_test(NAME "the canary chain of an earlier release is continued" TIMEOUT 60
   COMMAND released_folders_test.py Canary)
 tool_test(NAME "the series of an earlier release is continued" TIMEOUT 180 SLOW

@@ -1,4 +1,4 @@
-"""The governance folders, canary chains and series of earlier releases can be continued."""
+"""The governance folders, comparisons, canary chains and series of earlier releases stay usable."""
 import json
 import lzma
 import unittest
@@ -64,6 +64,23 @@ class Governance(Folders):
         self.assertIn("signer-fail.tar", concern["what"])
         self.assertEqual([(test["approved_by"], test["date_confirmed"], test["counts"])
                           for test in report["tests"]], [(["bob", "carol"], True, True)] * 3)
+
+
+class Comparison(Folders):
+    @reads("comparison.tar.xz")
+    def test_it_goes_into_the_bundle_of_its_run(self, archive, folder):
+        unpack(archive, folder)
+        stored = folder / "comparison/compare.json"
+        self.expect(0, folder, "key", "new")
+        for run in folder.glob("comparison/runs/*"):
+            self.expect(0, folder, "report", run, "--compare", stored,
+                        "--web", run_tool.ROOT / "chaos/evidence/web")
+            self.expect(0, folder, "bundle", run, "--out", f"{run.name}.tar")
+            self.expect(0, folder, "verify", f"{run.name}.tar")
+            shown = run_tool.report_in(folder / f"{run.name}.tar")["attached"]["compare"]
+            self.assertEqual(*([one["longest_stall_ms"] for one in compared["schemes"]]
+                               for compared in (shown, json.loads(stored.read_text()))))
+        self.assertEqual(len(list(folder.glob("*.tar"))), 2)
 
 
 class Canary(Folders):
