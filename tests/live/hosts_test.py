@@ -116,6 +116,16 @@ class Refusals(Signers):
         self.assertEqual(code, 2, said)
         self.assertIn("Host key verification failed", said)
 
+    def test_the_output_of_a_part_is_shown_but_not_recorded(self):
+        self.start_hosts(["a"])
+        system = self.signer_group("aaa")
+        system["parts"]["signer-1"]["command"] = ["sh", "-c", "echo share $((6 * 7)) lost; exit 3"]
+        path = self.experiment(system=system, workload=LONG_LOAD)
+        self.assertIn("share 42 lost", self.call(TOOL, "run", path, "--runs", self.runs).stderr)
+        events = "".join(file.read_text() for file in self.runs.rglob("*events.ndjson"))
+        self.assertRegex(events, r"its log ends: \*\*\*[0-9a-f]{12}")
+        self.assertNotIn("share 42 lost", events)
+
     def test_another_architecture(self):
         self.start_hosts(["a"], installed=False)
         self.program("uname", "echo Linux s390x")

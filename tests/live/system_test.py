@@ -18,7 +18,7 @@ import urllib.request
 import systemd_root
 from ports import free_ports
 from run_tool import (PATIENCE, TOOL, NodeRpc, alive, fresh_runs, main, paid_twice, program,
-                      records, run_folder, stat_of, wait_for)
+                      records, run_folder, stat_of, unmasked, wait_for)
 
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = HERE.parents[1] / "chaos/experiments/payout/payout_service.py"
@@ -264,8 +264,9 @@ class Payout(unittest.TestCase):
             log.write("out of memory\n")
         os.kill(pid, 9)
         self.assertIn(run.wait(120 * PATIENCE), (1, 2), (self.folder / "tool.log").read_text())
-        journal = json.loads((run_folder(self.folder / "runs") / "journal.json").read_text())
-        self.assertIn("out of memory", journal["problems"][0])
+        folder = run_folder(self.folder / "runs")
+        journal = json.loads((folder / "journal.json").read_text())
+        self.assertIn("out of memory", unmasked(journal["problems"][0], folder))
         self.assertRegex((self.folder / "tool.log").read_text(), r"\ncleanup: .*restarted payout")
         self.assertEqual(len(alive(self.service())), 1)
 
