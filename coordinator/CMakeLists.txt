@@ -49,7 +49,6 @@ add_executable(roulette-coordinator
   app/settings.cpp)
 target_include_directories(roulette-coordinator PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(roulette-coordinator PRIVATE ${ROULETTE_ALLOCATOR})
-target_include_directories(roulette-coordinator PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(roulette-coordinator PRIVATE
   roulette_coordinator_api roulette_coordinator_core roulette_daemon
   roulette_group_file roulette_clients_file)

@@ -147,6 +147,8 @@ std::vector<std::string> outage_lines(const Verdict& verdict) {
 }
 
 std::map<std::string, Quantiles> process_recoveries(const Verdict& verdict) {
+  // Those of a signer were times until the first use. outage_lines() has both figures.
+  if (verdict.rules < kMetricRules && !verdict.by_signal.empty()) return {};
   std::map<std::string, Quantiles> out = verdict.recovery_ms;
   if (!is_component(verdict, kTapRole)) out.erase(kTapRole);
   return out;

@@ -32,11 +32,11 @@ jobs:
         run: ROULETTE_RUNS=/tmp/base roulette run ../change/tests/chaos --repeat 3
       - name: The change against it
         working-directory: change
-        run: roulette run tests/chaos --repeat 3 --baseline /tmp/base
-      # Upload only the reports: a run folder also has unmasked logs, and may have keys.
-      - name: Keep the reports
+        run: roulette run tests/chaos --repeat 3 --baseline /tmp/base --junit /tmp/junit.xml
+      # Upload only the verdicts: a run folder also has unmasked logs, and may have keys.
+      - name: Keep the verdicts
         if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: runs
-          path: /tmp/runs/*/report.html
+          name: verdicts
+          path: /tmp/junit.xml

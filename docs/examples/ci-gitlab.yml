@@ -18,9 +18,9 @@ resilience:
     # Run both builds on the same machine, so that their latencies are comparable.
     - git worktree add /tmp/base "origin/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME"
     - (cd /tmp/base && ROULETTE_RUNS=/tmp/base-runs roulette run "$CI_PROJECT_DIR/tests/chaos" --repeat 3)
-    - roulette run tests/chaos --repeat 3 --baseline /tmp/base-runs
+    - roulette run tests/chaos --repeat 3 --baseline /tmp/base-runs --junit junit.xml
   artifacts:
     when: always
-    paths:
-      # Only the reports: a run folder also has unmasked logs, and may have keys.
-      - runs/*/report.html
+    # Only the verdicts: a run folder also has unmasked logs, and may have keys.
+    reports:
+      junit: junit.xml

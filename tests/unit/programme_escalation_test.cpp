@@ -205,6 +205,10 @@ TEST_CASE("objectives hold with margin, hold, or do not") {
   objectives.recovery_ms = 500;
   verdict.recovery_ms["signer"] = {1, 600, 600, 600, 600};
   CHECK(outcome(verdict) == StepOutcome::Broken);
+  verdict.recovery_ms["signer"] = {1, 400, 400, 400, 400};
+  CHECK(outcome(verdict) == StepOutcome::Held);
+  verdict.outages = {{1, "signer", 400, true, 600}};  // it was ready, and did not serve
+  CHECK(outcome(verdict) == StepOutcome::Broken);
 }
 
 TEST_CASE("money that moved wrongly ends a search, and what is inconclusive is no outcome") {

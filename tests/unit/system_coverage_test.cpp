@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/workload/payments/judge/system_records.h"
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
@@ -51,6 +52,22 @@ TEST_CASE("a verdict on a system states points, watch time, holds, outage and it
   CHECK(verdict.outages[0].returned_ms == 1'855);
   CHECK_FALSE(verdict.outages[0].return_proven);
   CHECK(verdict.outages[0].service_outage_ms == 2'055);
+}
+
+TEST_CASE("the outage of a payout service counts a backlog, and a series of refusals") {
+  using chaos::workload::payments::AttemptOutcome;
+  chaos::workload::payments::Payments payments;
+  const auto longest_us = [&payments] {
+    return chaos::judge::longest_outage(order_outages(payments), {0, chaos::judge::kForever}).us;
+  };
+  payments.attempts = {{"a", AttemptOutcome::Accepted, 0, 400},
+                       {"b", AttemptOutcome::Accepted, 100, 800},
+                       {"c", AttemptOutcome::Accepted, 200, 1200}};
+  CHECK(longest_us() == 1000);
+  payments.attempts.push_back({"d", AttemptOutcome::Refused, 2000, 2010});
+  payments.attempts.push_back({"e", AttemptOutcome::Refused, 5000, 5010});
+  payments.attempts.push_back({"f", AttemptOutcome::Accepted, 6000, 6010});
+  CHECK(longest_us() == 3010);
 }
 
 TEST_CASE("a hold that does not cover its fault, or in which a block came, is no pass") {

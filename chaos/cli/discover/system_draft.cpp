@@ -105,7 +105,7 @@ constexpr std::string_view kSigningRest = R"(    body: {digest: "{digest_hex}"}
   # For gRPC, a signed request or an SDK, replace `request` (docs/guides/requests.md):
   # driver: {command: [python3, my_driver.py]}
   objectives:
-    outage_ms: 3000           # the longest time without a signature while a quorum is up
+    outage_ms: 3000           # the longest wait for a signature while a quorum is up
     # p99_ms: 500
     # success_percent: 99     # of first attempts, once it has recovered from a fault
 )";

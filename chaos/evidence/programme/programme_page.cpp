@@ -112,7 +112,7 @@ std::string recorded_findings(const Programme& programme) {
                          : ", but no record shows the fix of " + counted(not_shown, "finding"));
 }
 
-// "Of 3 tests, 2 passed and 1 was inconclusive"
+// "Of 3 tests, 1 was inconclusive, 2 passed"
 std::string test_results(const Programme& programme) {
   std::vector<std::string> results;
   const auto add = [&](judge::VerdictKind verdict, const char* one, const char* many) {
@@ -211,7 +211,7 @@ class Page {
   void services() {
     table("Services",
           "Recovery is the longest time that a part took to serve again. For a signing system, it "
-          "is the longest time in which nothing was signed.",
+          "is the longest time that a client waited for a signature.",
           {"Service", "Operated by", "Objective", "Worst measured", "Last test", "Scenario",
            "Reason", "Tested by", "Verdict"});
     for (const ServiceSummary& service : p_.services) {

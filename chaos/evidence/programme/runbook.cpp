@@ -6,6 +6,7 @@
 
 #include "chaos/evidence/programme/markdown.h"
 #include "chaos/evidence/programme/postmortem.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::chaos::evidence::programme {
@@ -98,11 +99,11 @@ std::string bring_back(const judge::Verdict& verdict) {
   std::string out =
       "| part | how to restart it | ready when | longest recovery in the run "
       "|\n|---|---|---|---|\n";
+  const auto recoveries = judge::process_recoveries(verdict);
   for (const judge::Component& part : verdict.labels.components) {
-    const auto back = verdict.recovery_ms.find(part.name);
+    const auto back = recoveries.find(part.name);
     out += "| " + cell(part.name) + " | " + cell(part.restart) + " | " + cell(part.ready) + " | " +
-           (back == verdict.recovery_ms.end() ? "not measured"
-                                              : judge::seconds_text(back->second.max)) +
+           (back == recoveries.end() ? "not measured" : judge::seconds_text(back->second.max)) +
            " |\n";
   }
   return out;

@@ -415,7 +415,7 @@ function latency(data, tools) {
 
 function outages(data) {
   return data.outages.length === 0 ? "" : `<h3>Outage of each fault</h3>${list(data.outages)}` +
-      '<p class="note">An outage lasts from a request until that request or a later one succeeds.</p>';
+      '<p class="note">From rules 5 on, an outage lasts from a request until that request or a later one succeeds.</p>';
 }
 
 function indeterminate(data) {
