@@ -316,6 +316,16 @@ TEST_CASE("fewer pods hit make a retest lighter, and fewer replicas make its sys
   CHECK(not_kept(fewer, more).empty());
 }
 
+TEST_CASE("masked arguments show a change of the system only under one mask key") {
+  const auto run = [](const std::string& argument) {
+    return run_with_part(R"({"command": ["api", ")" + argument + R"("]})");
+  };
+  const EvidenceRun found = run("***aaaa" + std::string(28, '1'));
+  CHECK(reconfigured_keys(found, run("***aaaa" + std::string(28, '2'))).size() == 1);
+  CHECK(reconfigured_keys(found, run("***bbbb" + std::string(28, '2'))).empty());
+  CHECK(reconfigured_keys(run("--unmasked"), found).empty());
+}
+
 TEST_CASE("only the keys that say how a part or the cluster runs are a change of the system") {
   EvidenceRun found = run_with_part("{}");
   EvidenceRun retest = run_with_part(R"({"command": 1, "executable": 1, "start": 1,
