@@ -155,6 +155,11 @@ std::string safe_output(const std::string& text, const std::string& arguments) {
     if (name != variable && name != "PWD" && name != "OLDPWD" && names_a_secret(name))
       known.emplace_back(variable.substr(name.size() + 1));
   }
+  constexpr std::size_t kShortestKey = 40;  // in hex, base58 or base64
+  for (std::size_t at = 0, end = 0; at < text.size(); at = ++end) {
+    while (end < text.size() && is_word_of(text.substr(end, 1), "+")) ++end;
+    if (end - at >= kShortestKey) known.push_back(text.substr(at, end - at));
+  }
   add_named_values(text, known);
   add_named_values(arguments, known);
   std::erase_if(known, [](const std::string& value) { return value.size() < kShortestSecret; });
