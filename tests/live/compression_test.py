@@ -61,7 +61,7 @@ class Compression(unittest.TestCase):
         return said
 
     def bundle(self, *flags: str) -> bytes:
-        self.tool("bundle", self.records, *NO_PAGE, *flags)
+        self.tool("bundle", self.records, "--unmasked", *NO_PAGE, *flags)
         return self.records.with_suffix(".tar.gz" if flags else ".tar").read_bytes()
 
     def verify(self, content: bytes, code: int = 0) -> str:
@@ -151,7 +151,8 @@ class Compression(unittest.TestCase):
     def test_a_failed_write_changes_nothing(self) -> None:
         self.bundle()
         before = self.files()
-        for words in (("bundle", self.records, *NO_PAGE), ("compress", self.records),
+        for words in (("bundle", self.records, "--unmasked", *NO_PAGE),
+                      ("compress", self.records),
                       ("verify", self.records.with_suffix(".tar"))):
             self.assertIn("cannot write", self.tool(*words, code=2, preexec_fn=small_disk))
             self.assertTrue(self.files() == before)

@@ -109,15 +109,16 @@ class ReleasedRuns(unittest.TestCase):
         sample = Sample(*stored)
         year = sample.folder / "year"
         year.mkdir()
+        last_day = sample.run.name[:4] + "-12-31"
         shutil.copy(sample.bundle, year)
         (year / "programme.yaml").write_text(json.dumps({
             "format": "roulette-programme", "version": 1, "title": "Earlier releases",
-            "from": "2026-01-01", "to": "2026-12-31",
+            "from": sample.run.name[:4] + "-01-01", "to": last_day,
             "services": {"payouts": {"operated_by": "Ana Example", "test_every_days": 366,
                                      "recovery_objective_s": 60}},
             "tests": [{"bundle": "old.tar", "service": "payouts", "tested_by": "Ben Example",
                        "reason": "quarterly test"}]}))
-        done = sample.call(TOOL, "programme", year, "--as-of", "2026-12-31")
+        done = sample.call(TOOL, "programme", year, "--as-of", last_day)
         self.assertIn("1 verified test of", done.said)
         tests = json.loads((year / "programme.json").read_text())["tests"]
         self.assertEqual([test["verdict"] for test in tests], [sample.worse])

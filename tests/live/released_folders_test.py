@@ -75,7 +75,7 @@ class Comparison(Folders):
         for run in folder.glob("comparison/runs/*"):
             self.expect(0, folder, "report", run, "--compare", stored,
                         "--web", run_tool.ROOT / "chaos/evidence/web")
-            self.expect(0, folder, "bundle", run, "--out", f"{run.name}.tar")
+            self.expect(0, folder, "bundle", run, "--unmasked", "--out", f"{run.name}.tar")
             self.expect(0, folder, "verify", f"{run.name}.tar")
             shown = run_tool.report_in(folder / f"{run.name}.tar")["attached"]["compare"]
             self.assertEqual(*([one["longest_stall_ms"] for one in compared["schemes"]]

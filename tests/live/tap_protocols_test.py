@@ -118,7 +118,7 @@ class Protocols(unittest.TestCase):
             listen = f"127.0.0.1:{tap['port']}"
             self.start(name + "-tap.log", TOOL, "tap", "serve", listen, f"127.0.0.1:{tap['to']}")
             wait_for(lambda: (self.folder / f"{name}-tap.log").read_text(), 20, "the tap starts")
-            tap["control"] = str(next(self.scratch.rglob(listen)))
+            tap["control"] = str(next(self.scratch.rglob(listen + "@*")))
         self.succeeds("node", ROOT / "tests/npm/tap_peers.mjs", json.dumps(taps), "cert", "key")
 
     def test_mariadb(self):

@@ -64,7 +64,7 @@ class Completeness(Scripted):
     def test_the_last_line_counts_what_needs_action_or_evidence(self):
         test = self.year.run("good")
         self.expect(0, "1 verified test of 1 service: nothing needs action\n")
-        self.assertIn("with no recorded finding.", (self.here / "programme.html").read_text())
+        self.assertIn("; no recorded finding.", (self.here / "programme.html").read_text())
         self.year.file["tests"].append({**test, "bundle": "absent.tar"})
         self.expect(2, "service: evidence is missing for 1 item\n")
         self.year.file["services"]["payouts"]["recovery_objective_s"] = 0.001

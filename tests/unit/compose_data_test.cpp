@@ -93,11 +93,12 @@ TEST_CASE("a volume of the user's is copied, whatever makes it the user's") {
   UserStack stack;
   stack.mount("a", "db:/data");
   json& declared = stack.model["volumes"]["db"];
-  SECTION("external, or with a name") {
-    declared = {{"name", "orders"}, {"external", GENERATE(true, false)}};
+  const std::string kind = GENERATE("external", "named", "with a device");
+  CAPTURE(kind);
+  if (kind != "with a device") {
+    declared = {{"name", "orders"}, {"external", kind == "external"}};
     stack.create_volume("orders", stack.path("data"));
-  }
-  SECTION("with a device") {
+  } else {
     declared = {{"name", "own_db"},
                 {"driver_opts", {{"o", "rw,bind"}, {"device", stack.path("link")}}}};
   }
@@ -146,29 +147,36 @@ TEST_CASE("only a mount that `share` names is shared, also inside a copy") {
 TEST_CASE("what cannot be copied is refused until `share` names it") {
   UserStack stack;
   std::string name;
+  const auto check_share = [&] {
+    CHECK_THAT(stack.refusal(), Catch::Contains("\"" + name + "\" under `compose.share`"));
+    stack.shared = {name};
+    CHECK(stack.refusal().empty());
+  };
   SECTION("a path") {
     REQUIRE(::mknod(stack.path("data/hsm").c_str(), S_IFSOCK | S_IRUSR, 0) == 0);
     name = GENERATE(as<std::string>(), "./data/hsm", "./data", "/engine", "/var/run/docker.sock",
                     "/dev/bus/usb");
     stack.mount("a", name + ":/there:ro");
+    check_share();
   }
   SECTION("a volume on a server") {
     stack.mount("a", (name = "db") + ":/data");
     stack.model["volumes"]["db"] = {{"name", "own_db"},
                                     {"driver_opts", {{"type", "nfs"}, {"device", ":/db"}}}};
+    check_share();
   }
   SECTION("a device") {
     stack.model["services"]["a"]["devices"].push_back(json{{"source", name = "/dev/ttyUSB0"}});
+    check_share();
   }
   SECTION("the volumes of another container") {
     stack.model["services"]["a"]["volumes_from"].push_back((name = "container:db") + ":ro");
+    check_share();
   }
   SECTION("the network of another container") {
     stack.model["services"]["a"]["network_mode"] = name = "container:vpn";
+    check_share();
   }
-  CHECK_THAT(stack.refusal(), Catch::Contains("\"" + name + "\" under `compose.share`"));
-  stack.shared = {name};
-  CHECK(stack.refusal().empty());
 }
 
 TEST_CASE("a container that writes the same data is found by whatever path") {

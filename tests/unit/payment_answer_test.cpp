@@ -239,8 +239,8 @@ TEST_CASE("the error text is one short line of UTF-8, whatever the service sends
 TEST_CASE("the error text is a mask, and its text has none of the request's secrets") {
   CHECK_THAT(chaos::workload::error_text({.status = 500, .body = R"({"error":"share 12"})"}, {}),
              Catch::Matches(R"(\*\*\*[0-9a-f]{12})"));
-  CHECK(text_of(std::string(194, 'x') + "Sesame99Sesame99", {"Sesame99Sesame99"}) ==
-        std::string(194, 'x') + "***");
+  CHECK(text_of(std::string(194, '-') + "Sesame99Sesame99", {"Sesame99Sesame99"}) ==
+        std::string(194, '-') + "***");
   CHECK(text_of(R"({"error":"\u0053esame99 is wrong"})", {"Sesame99"}) == "*** is wrong");
   CHECK(text_of("p is the wrong password", {"p"}) == "*** is the wrong password");
   CHECK(text_of("Bearer token is missing") == "Bearer token is missing");

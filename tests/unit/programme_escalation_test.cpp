@@ -206,7 +206,7 @@ TEST_CASE("objectives hold with margin, hold, or do not") {
   verdict.recovery_ms["signer"] = {1, 600, 600, 600, 600};
   CHECK(outcome(verdict) == StepOutcome::Broken);
   verdict.recovery_ms["signer"] = {1, 400, 400, 400, 400};
-  CHECK(outcome(verdict) == StepOutcome::Held);
+  CHECK(outcome(verdict) == StepOutcome::WithMargin);
   verdict.outages = {{1, "signer", 400, true, 600}};  // it was ready, and did not serve
   CHECK(outcome(verdict) == StepOutcome::Broken);
 }

@@ -394,7 +394,7 @@ TEST_CASE("what people wrote stays text on the page") {
 TEST_CASE("the first screen of a programme says what became of its findings") {
   Year year;
   CHECK_THAT(programme_page(year.made()),
-             Catch::Contains("failed, with 1 recorded finding, which was retested and closed.") &&
+             Catch::Contains("passed; 1 recorded finding, which was retested and closed.") &&
                  Catch::Contains("These tests call for no action. Read the limits below"));
   Programme two = year.made();
   two.findings.push_back(two.findings.front());

@@ -147,16 +147,19 @@ TEST_CASE("an outage is planned only while a fault of the schedule explains it")
 
 TEST_CASE("a kill at a system call is an outage, and a lost message is not") {
   auto plan = chaos::experiment::parse_experiment(R"({
+    "title": "Two faults", "description": "One of them is a kill.",
+    "extensions": [{"name": "quorum-roulette", "version": 1, "system": {
     "parts": {"api": {"command": ["api"]}},
-    "taps": {"rpc": {"listen": "127.0.0.1:1", "to": "127.0.0.1:2", "protocol": "http"}},
+    "taps": {"rpc": {"listen": "127.0.0.1:1", "to": "127.0.0.1:2"}},
     "payment": {"request": {"url": "http://127.0.0.1:3/pay", "body": {"to": "{address}",
                                                                        "btc": "{amount_btc}"}}},
-    "chain": {"rpc": "http://127.0.0.1:2", "cookie": "cookie"},
+    "chain": {"rpc": "http://127.0.0.1:2", "cookie": "cookie"}},
+    "workload": {"rate_per_s": 1, "duration_s": 20},
     "faults": [
       {"target": {"tap": "rpc"}, "trigger": {"point": "rpc.send.answer.before"},
        "do": "lose-answer"},
       {"target": {"part": "api"}, "trigger": {"point": "api.fsync(db).before"},
-       "signal": "SIGKILL"}]})",
+       "signal": "SIGKILL"}]}]})",
                                                   "experiment.yaml");
   INFO((plan ? "" : plan.error().message));
   REQUIRE(plan.ok());

@@ -798,7 +798,8 @@ class Records(Bundles):
         self.found(forger.tar(), "statement.tsr: not a time stamp of statement.dsse.json")
 
     def test_views_are_known_by_number_only(self):
-        code, out = self.judged(self.forger().remade(identity=True, views=7).tar())
+        later = auditor.VIEWS_NUMBER + 1
+        code, out = self.judged(self.forger().remade(identity=True, views=later).tar())
         self.assertEqual(code, 2, out)
         self.assertTrue(out.splitlines()[-1].startswith("CHECKED IN PART: "), out)
         self.assertIn("not checked here: what these files say (views of number 7): ", out)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/base/stats/quantile.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/view/serve/limits.h"
 
