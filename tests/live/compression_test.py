@@ -94,8 +94,8 @@ class Compression(unittest.TestCase):
         self.tool("compress", self.records)
         packed.write_bytes(packed.read_bytes()[:-1])
         self.assertIn("inconclusive", self.tool("judge", self.records, "--json", code=2))
-        for command in ("bundle", "trace"):
-            self.assertIn("events.ndjson.gz", self.tool(command, self.records, code=2))
+        for command, *flags in (("bundle", "--unmasked"), ("trace",)):
+            self.assertIn("events.ndjson.gz", self.tool(command, self.records, *flags, code=2))
         plain.write_bytes(text)
         self.tool("judge", self.records)
         self.tool("compress", self.records)

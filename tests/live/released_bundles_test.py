@@ -10,6 +10,7 @@ import json
 import lzma
 import shutil
 import sys
+import time
 import unittest
 
 import run_tool
@@ -109,11 +110,13 @@ class ReleasedRuns(unittest.TestCase):
         sample = Sample(*stored)
         year = sample.folder / "year"
         year.mkdir()
-        last_day = sample.run.name[:4] + "-12-31"
+        journal = json.loads((sample.run / "journal.json").read_text())
+        ran_in = time.gmtime(journal["end"]).tm_year
+        last_day = f"{ran_in}-12-31"
         shutil.copy(sample.bundle, year)
         (year / "programme.yaml").write_text(json.dumps({
             "format": "roulette-programme", "version": 1, "title": "Earlier releases",
-            "from": sample.run.name[:4] + "-01-01", "to": last_day,
+            "from": f"{ran_in}-01-01", "to": last_day,
             "services": {"payouts": {"operated_by": "Ana Example", "test_every_days": 366,
                                      "recovery_objective_s": 60}},
             "tests": [{"bundle": "old.tar", "service": "payouts", "tested_by": "Ben Example",

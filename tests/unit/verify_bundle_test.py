@@ -802,7 +802,7 @@ class Records(Bundles):
         code, out = self.judged(self.forger().remade(identity=True, views=later).tar())
         self.assertEqual(code, 2, out)
         self.assertTrue(out.splitlines()[-1].startswith("CHECKED IN PART: "), out)
-        self.assertIn("not checked here: what these files say (views of number 7): ", out)
+        self.assertIn(f"not checked here: what these files say (views of number {later}): ", out)
         for views in (0, "1", None, True, 2**63):
             self.found(self.forger().remade(views=views).tar(), "with the number of its views")
 
