@@ -10,8 +10,10 @@
 namespace roulette::chaos::engine {
 namespace {
 
+// Rounded down, as in the verdict.
 double ms(std::int64_t us) {
-  return static_cast<double>(us) / 1000.0;
+  const std::int64_t whole_ms = us / 1000;
+  return static_cast<double>(whole_ms);
 }
 
 // The figures from what every workload has: the waits of its operations.
