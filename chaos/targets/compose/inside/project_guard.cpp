@@ -139,15 +139,19 @@ std::string guard_table(const std::string& project) {
   return "table inet " + project;
 }
 
-// One transaction. Adding the table first lets its deletion succeed if it is missing.
+// Adding the table first lets its deletion succeed if it is missing.
+std::string guard_removal(const std::string& project) {
+  return "add " + guard_table(project) + "; delete " + guard_table(project);
+}
+
+// One transaction.
 Result<std::string> guard_rules(const std::string& project, const json& allowed) {
   AllowRules rules;
   for (const json& entry : allowed) {
     if (const Status added = rules.add(entry.text()); !added) return added.error();
   }
   const std::string own = "\"" + bridge_prefix(project) + "*\" ";
-  const std::string table = guard_table(project);
-  return "add " + table + "; delete " + table + "; " + table + " { " +
+  return guard_removal(project) + "; " + guard_table(project) + " { " +
          blocking_chain("machine",
                         "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept; " +
                             rules.to_machine + rules.to_any) +
@@ -210,15 +214,16 @@ class ProjectGuard final : public agent::Service {
     return error ? guard_file_error(boot_marker(project), error) : Status{};
   }
 
+  // Without the boot marker the rules were never set, or before a reboot, and `nft` may not work.
   Status remove(const std::string& project, const std::string& folder) const {
+    std::error_code error;
+    const Result<std::string> removed = nft(guard_removal(project));
+    if (!removed && fs::exists(mounted_path(boot_marker(project)), error)) return removed.error();
     for (const std::string& path : {boot_marker(project), folder}) {
-      std::error_code error;
       fs::remove_all(mounted_path(path), error);
       if (error) return guard_file_error(path, error);
     }
-    if (!nft("list " + guard_table(project))) return {};  // it was never made, or before a reboot
-    const Result<std::string> removed = nft("delete " + guard_table(project));
-    return removed ? Status{} : removed.error();
+    return {};
   }
 
   agent::Session& session_;
