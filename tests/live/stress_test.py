@@ -98,12 +98,18 @@ class Slots(Stage):
         request["urls"] = [request.pop("url"), f"http://127.0.0.1:{self.tap}/sign"]
         (self.folder / "e.yaml").write_text(json.dumps(plan))
         self.assertIn("URL 2 of `urls`", self.ends(self.start(TOOL, "run", "e.yaml"), 1))
+        self.assertLess(int((other / "height").read_text()), 1000)
 
     def test_right_key(self):
         self.ends(self.start(TOOL, "run", self.experiment(), "--dry-run"), 0)
         self.assertEqual(self.height.read_text(), "1")
         self.ends(self.start(TOOL, "run", "e.yaml", "--repeat", 2), 0)
         self.assertLess(int(self.height.read_text()), 1000)
+        plan = json.loads((self.folder / "e.yaml").read_text())
+        plan["signing"]["first_slot"] = 5000
+        (self.folder / "e.yaml").write_text(json.dumps(plan))
+        self.ends(self.start(TOOL, "run", "e.yaml", "--repeat", 2), 0)
+        self.assertIn(int(self.height.read_text()), range(5000, 6000))
 
     def test_series_after_a_crash(self):
         words = [TOOL, "run", self.experiment(), "--series", "series"]

@@ -33,7 +33,10 @@ constexpr std::int64_t kLowestSlot = 1;
 std::int64_t& unused_slot_of(const SigningPlan& plan) {
   static std::map<std::string, std::int64_t> by_signer;
   const std::string signer = plan.test_key + " " + experiment::client_in_words(plan.client);
-  return by_signer.try_emplace(signer, kLowestSlot).first->second;
+  const std::int64_t least = plan.first_slot.value_or(kLowestSlot);
+  std::int64_t& unused = by_signer.try_emplace(signer, least).first->second;
+  unused = std::max(unused, least);
+  return unused;
 }
 
 class SystemSigning final : public SigningWorkload, public targets::FaultObserver {
@@ -143,7 +146,7 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context) {
   for (std::uint8_t& byte : id) byte = static_cast<std::uint8_t>(random());
   const std::string run_id = to_hex(id);
   std::optional<std::int64_t> first_slot;
-  if (plan.uses_slots()) first_slot = plan.first_slot.value_or(unused_slot_of(plan));
+  if (plan.uses_slots()) first_slot = unused_slot_of(plan);
   std::optional<signature::VerifyingKey> key;
   if (!plan.key_source) key = test_key_of(plan).value();
   return {plan,
