@@ -250,7 +250,7 @@ class Planted(unittest.TestCase):
         results = [self.folder / "compared" / name for name in
                    ("report.html", "compare.json", "compare.csv", "compare.txt")]
         self.assert_clean(*results, table=done.stdout)
-        kept = (self.folder / "compared").glob("**/logs/masked.txt")
+        kept = self.folder.glob("runs/**/logs/masked.txt")
         self.assertIn("busy with", "".join(one.read_text() for one in kept))
 
     def test_stored_run(self):
