@@ -100,7 +100,7 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
 
 json explanation_json(const judge::Verdict& verdict, const std::string& run_dir) {
   json out{{"verdict", judge::verdict_name(verdict.verdict)},
-           {"rules", verdict.rules},
+           {"rules", judge::kCurrentRules},
            {"summary", verdict.summary},
            {"headline", verdict.headline},
            {"reasons", json::array()},

@@ -35,10 +35,8 @@ Result<int> judge_command(const JudgeOptions& options) {
   std::ostringstream recorded;
   if (std::ifstream file(run_dir + "/verdict.json", std::ios::binary); file)
     recorded << file.rdbuf();
-  // Today's worse result replaces the recorded one, and the closing lines name both.
-  const bool superseded = verdict->other && verdict->other->rules < verdict->rules;
   const judge::Match match = judge::compare_stated(recorded.str(), *verdict).match;
-  if (!superseded && match != judge::Match::Identical && match != judge::Match::OlderWording)
+  if (match != judge::Match::Identical && match != judge::Match::OlderRules)
     std::cerr << "note: " << run_dir << "/verdict.json is missing or differs from this verdict\n";
   return judge::verdict_exit_code(verdict->verdict);
 }

@@ -17,6 +17,7 @@
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/explore/record/grid.h"
+#include "chaos/judge/stated_verdict.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -55,8 +56,7 @@ std::string signer_words(const evidence::Verification& found) {
 
 void print_older_text(const evidence::Verification& found) {
   if (found.older_text.empty()) return;
-  std::cout << "written by an earlier release: result, statuses and counts were compared; the "
-               "wording of these files is covered by the signature only: "
+  std::cout << "written by an earlier release, and covered by the signature only: "
             << joined(found.older_text, " ") << "\n";
 }
 
@@ -65,19 +65,28 @@ std::string time_stamp_words(const evidence::Verification& found) {
   return found.time_stamp->at + (found.time_stamp->pinned ? "" : ", authority not pinned");
 }
 
-// All that is said of the verdict is derived from the records, never quoted from the bundle.
+// Of a verdict.json, only the result under older rules is quoted. The worse result comes first.
 void print_derived(const evidence::Verification& found) {
   const judge::Verdict& verdict = *found.verdict;
-  std::cout << "rules: " << verdict.rules << "\n";
+  std::cout << "rules: " << verdict.stated_rules() << "\n";
   for (const std::string& line : judge::coverage_lines(verdict))
     std::cout << "coverage: " << line << "\n";
   for (const evidence::TestedItem& item : found.tested)
     std::cout << "tested: " << evidence::tested_line(item) << "\n";
   print_older_text(found);
-  std::cout << "verdict, derived again from the records: " << judge::verdict_name(verdict.verdict)
+  const std::string stated = "verdict, stated and signed under rules " +
+                             std::to_string(verdict.stated_rules()) + ": " +
+                             judge::verdict_name(verdict.stated()) + "\n";
+  const bool stated_is_worse = judge::is_worse(verdict.stated(), verdict.today());
+  std::cout << (stated_is_worse ? stated : "")
+            << "verdict, derived again from the records: " << judge::verdict_name(verdict.today())
             << "\n"
-            << verdict.headline << "\n";
+            << verdict.headline << "\n"
+            << (verdict.older && !stated_is_worse ? stated : "");
   for (const std::string& line : judge::other_result_lines(verdict)) std::cout << line << "\n";
+  if (judge::is_unconfirmed_pass(verdict))
+    std::cout << "PASS NOT CONFIRMED: verdict.json says pass, but " << verdict.reasons.front()
+              << "\n";
 }
 
 void print_consistent(const evidence::Verification& found) {
@@ -113,13 +122,12 @@ void print_unchecked(const evidence::Verification& found) {
 // A part that could not be looked at is no 0.
 int verify_code(const evidence::Verification& found) {
   if (!found.consistent()) return kExitFail;
+  if (found.verdict && judge::is_unconfirmed_pass(*found.verdict)) return kExitInconclusive;
   return found.whole() ? kExitPass : kExitInconclusive;
 }
 
 json todays_result(const evidence::Verification& found) {
-  if (!found.verdict) return nullptr;
-  const judge::Verdict& verdict = *found.verdict;
-  return judge::verdict_name(verdict.other ? verdict.other->verdict : verdict.verdict);
+  return found.verdict ? json(judge::verdict_name(found.verdict->today())) : json(nullptr);
 }
 
 json strength_of(const evidence::Verification& found) {
@@ -144,8 +152,8 @@ json as_json(const evidence::Verification& found) {
           {"audit_log", found.audit ? json(found.audit->fingerprint) : json(nullptr)},
           {"approved_by", found.audit ? json(found.audit->approvers) : json(nullptr)},
           {"verdict",
-           found.verdict ? json(judge::verdict_name(found.verdict->verdict)) : json(nullptr)},
-          {"rules", found.verdict ? json(found.verdict->rules) : json(nullptr)},
+           found.verdict ? json(judge::verdict_name(found.verdict->stated())) : json(nullptr)},
+          {"rules", found.verdict ? json(found.verdict->stated_rules()) : json(nullptr)},
           {"strength", strength_of(found)},
           {"verdict_under_current_rules", todays_result(found)},
           {"covered_by_signature_only", found.older_text},
@@ -268,9 +276,9 @@ Result<int> verify_segments(const VerifyOptions& options, const evidence::Requir
     evidence::canary::BundleFacts facts{found->findings, found->run, found->signer, "", 0,
                                         found->whole(), "", against_earlier};
     if (const auto& verdict = found->verdict) {
-      facts.verdict = judge::verdict_name(verdict->verdict);
-      facts.verdict_today =
-          judge::verdict_name(verdict->other ? verdict->other->verdict : verdict->verdict);
+      facts.verdict = judge::verdict_name(verdict->stated());
+      facts.verdict_today = judge::verdict_name(verdict->today());
+      facts.is_unconfirmed = judge::is_unconfirmed_pass(*verdict);
       facts.seed = verdict->seed;
     }
     return facts;

@@ -10,10 +10,11 @@
 namespace roulette::chaos::evidence {
 namespace {
 
-Status settle_page(RunFiles& files, const std::string& run_dir, const std::string& model,
+Status settle_page(RunFiles& files, const std::string& run_dir, const Derived& derived,
                    const Packing& packing) {
+  const std::string& model = derived.report;
   // The page of an earlier release shows that release's views.
-  const bool of_older_release = judge::stated_wording(files.text("verdict.json")) < kViews;
+  const bool of_older_release = derived.verdict.older.has_value();
   const bool wanted = of_older_release || !files.has(kReportFile);
   if (wanted && packing.make_page && packing.make_page(model)) {
     if (Status read = files.add_from(run_dir, kReportFile); !read) return read;
@@ -38,7 +39,8 @@ Result<SealedRun> seal_run(const std::string& run_dir, const OperatorKey& key,
   if (!derived) return derived.error();
   const judge::Match match =
       judge::compare_stated(files->text("verdict.json"), derived->verdict).match;
-  if (match != judge::Match::Identical && match != judge::Match::OlderWording)
+  const bool is_older = match == judge::Match::OlderRules;
+  if (is_older ? judge::has_changed_records(derived->verdict) : match != judge::Match::Identical)
     return Error{ErrorKind::Preflight,
                  run_dir +
                      ": verdict.json does not match the records (`roulette judge` prints their "
@@ -50,13 +52,13 @@ Result<SealedRun> seal_run(const std::string& run_dir, const OperatorKey& key,
     return Error{ErrorKind::Preflight, run_dir + "/" + audit.findings.front()};
   if (!derived->attached_defect.empty())
     return Error{ErrorKind::Preflight, run_dir + "/" + derived->attached_defect};
-  if (const Status shown = settle_page(*files, run_dir, derived->report, packing); !shown)
+  if (const Status shown = settle_page(*files, run_dir, *derived, packing); !shown)
     return shown.error();
   files->add(kChainsFile, std::move(derived->chains));
   files->add(kReportModelFile, std::move(derived->report));
   for (auto& [name, view] : derived->views) files->add_large(name, std::move(view));
-  if (const Status sealed = add_seal(*files, test_results(derived->verdict), key, packing); !sealed)
-    return sealed.error();
+  const TestResults results = test_results(judge::read_stated(files->text("verdict.json")).value());
+  if (const Status sealed = add_seal(*files, results, key, packing); !sealed) return sealed.error();
   return SealedRun{std::move(*files), std::move(derived->verdict)};
 }
 

@@ -2,8 +2,8 @@
 //
 // Invariant: verify_bundle() finds every deviation from what make_bundle() would have written for
 // the same records, down to a byte, and never says that a bundle holds when it could not look. It
-// derives the verdict again from the raw records, under the rules that the verdict names and under
-// today's. Only the sentences and views of an earlier release are left to the signature. Without a
+// derives the verdict again from the raw records, under today's rules. The verdict and the
+// views of an earlier release are left to the signature, and shown beside today's. Without a
 // key to trust it shows consistency only: anybody who has the records can bundle altered ones.
 
 //   RUN/experiment.yaml ...   the run's records (docs/reference/records.md); never secrets or logs
@@ -71,7 +71,7 @@ struct Verification {
   std::optional<TimeStamp> time_stamp;
   std::string identity;      // the cluster's key that signed the records, hex; empty: none did
   std::optional<govern::AuditedRun> audit;  // by whom the run was allowed; nothing: under no rules
-  std::optional<judge::Verdict> verdict;    // derived again under its rules; `other`: today's
+  std::optional<judge::Verdict> verdict;    // derived again
   bool report_page = false;               // there is one; how it presents figures nobody checks
   std::vector<std::string> findings;      // each names a file, a record or a process
   std::int64_t views = 0;                 // as the manifest numbers them

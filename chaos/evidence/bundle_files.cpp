@@ -22,7 +22,6 @@
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/judge/run_journal.h"
-#include "chaos/judge/stated_verdict.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
@@ -82,19 +81,9 @@ Status hash_into(LargeFile& file, const files::Producer& content, const files::S
 Status judge_into(Derived& out, const RunFiles& files, const std::string& run_dir) {
   judge::RecordDigests digests;
   for (const ListedFile& file : files.listed()) digests[file.name] = file.sha256;
-  const judge::RulesVersion rules =
-      judge::stated_rules(files.text("verdict.json")).value_or(judge::kCurrentRules);
-  Result<judge::JudgedRun> judged = judge::judge_folder_records(run_dir, rules, digests);
+  Result<judge::JudgedRun> judged = judge::judge_folder_again(run_dir, digests);
   if (!judged) return judged.error();
-  if (rules != judge::kCurrentRules) {
-    auto today = judge::judge_folder_records(run_dir, judge::kCurrentRules, digests);
-    if (!today) return today.error();
-    judge::note_other_result(judged->verdict, today->verdict);
-    judge::note_other_result(today->verdict, judged->verdict);
-    out.today = std::make_shared<judge::JudgedRun>(std::move(*today));
-  }
-  out.stated = std::make_shared<judge::JudgedRun>(std::move(*judged));
-  if (!out.today) out.today = out.stated;
+  out.judged = std::make_shared<judge::JudgedRun>(std::move(*judged));
   return {};
 }
 
@@ -105,9 +94,9 @@ Status derive_views(Derived& out, const RunFiles& files) {
     out.attached_defect = shown.error().message;
     attached = {};
   }
-  const auto details = std::make_shared<judge::Details>(out.stated->details());
+  const auto details = std::make_shared<judge::Details>(out.judged->details());
   out.public_key = details->public_key;
-  const Facts facts{files.run(), *out.stated->records, out.stated->verdict, *details,
+  const Facts facts{files.run(), *out.judged->records, out.judged->verdict, *details,
                     std::string(files.text("environment.json")),
                     std::string(files.text("journal.json"))};
   auto report = report_json(facts, files.content("events.ndjson"), attached);
@@ -115,7 +104,7 @@ Status derive_views(Derived& out, const RunFiles& files) {
   out.report = std::move(*report);
   // A view is made again when it is archived, so it keeps alive what `facts` refers to.
   for (const View& view : streamed_views()) {
-    const auto content = [view, facts, details, run = out.stated](const files::Sink& sink) {
+    const auto content = [view, facts, details, run = out.judged](const files::Sink& sink) {
       view.write(facts, sink);
       return Status();
     };
@@ -290,7 +279,7 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
   derived.chains = chains_json(*chains);
   if (const Status done = derive_views(derived, files); !done) return done.error();
   if (const Status same = files.check_unchanged(); !same) return same.error();
-  const auto& judged = derived.stated;
+  const auto& judged = derived.judged;
   derived.approval_scope = experiment::outline_of(judged->records->experiment).approval_scope;
   derived.footprint = json_line(experiment::footprint_of(judged->records->experiment));
   derived.proven_rules = proven_rules(judged->records->faults);

@@ -93,8 +93,8 @@ class RunFiles {
 };
 
 struct Derived {
-  judge::Verdict verdict;  // under the rules that verdict.json names; `other` is today's result
-  std::shared_ptr<const judge::JudgedRun> stated, today;  // the same under today's rules
+  judge::Verdict verdict;
+  std::shared_ptr<const judge::JudgedRun> judged;
   std::string chains, report;                             // chains.json and report.json
   std::vector<std::pair<std::string, LargeFile>> views;   // the other views
   Bytes public_key;  // of the system's own signature; empty where no record names one

@@ -23,11 +23,6 @@ using judge::VerdictKind;
 struct ClaimedRun {
   const judge::Verdict& verdict;
   const judge::RunRecords& records;
-
-  [[nodiscard]] VerdictKind result() const {
-    const bool worse = verdict.other && judge::is_worse(verdict.other->verdict, verdict.verdict);
-    return worse ? verdict.other->verdict : verdict.verdict;
-  }
 };
 
 // ---- which faults test a claim ----
@@ -201,7 +196,7 @@ void add_system_claim(const SystemClaim& claim, const ClaimedRun& run, ControlSt
   if (held.empty() && !claim.invariants.empty()) return;
   const Faults faults = claim.faults(run);
   if (faults.empty()) return out.not_shown.push_back(topic + "no proven fault shows this");
-  if (run.result() != VerdictKind::Pass)
+  if (run.verdict.verdict != VerdictKind::Pass)
     return out.not_shown.push_back(topic + "the run did not pass");
   held.push_back("faults: " + fault_counts(faults));
   out.evidence.push_back(std::string(claim.sentence) + " (" + joined(held, "; ") + ")");
@@ -224,20 +219,18 @@ void add_test_claim(const ClaimedRun& run, ControlStatement& out) {
   if (!spared.empty()) out.not_shown.push_back("Testing: no fault hit " + joined(spared, ", "));
   if (!strength.not_tried.empty())
     out.not_shown.push_back("Testing: faults not tried: " + joined(strength.not_tried, ", "));
-  if (run.result() == VerdictKind::Inconclusive)
+  if (run.verdict.verdict == VerdictKind::Inconclusive)
     return out.not_shown.push_back("Testing: the run was inconclusive");
   const bool pays_twice = run.records.experiment.expect == experiment::Expectation::Duplicate;
   const char* passed = pays_twice ? "PAID TWICE, as the experiment expects" : "passed it";
   out.evidence.push_back(std::string("A test was carried out, and the system ") +
-                         (run.result() == VerdictKind::Pass ? passed : "FAILED it") +
+                         (run.verdict.verdict == VerdictKind::Pass ? passed : "FAILED it") +
                          " (faults: " + fault_counts(faults) + ")");
 }
 
 void add_failure(const ClaimedRun& run, ControlStatement& out) {
   if (run.verdict.verdict == VerdictKind::Fail)
     out.against.push_back("The run failed: " + run.verdict.summary);
-  else if (run.result() == VerdictKind::Fail)
-    out.against.push_back("The run fails under rules " + std::to_string(run.verdict.other->rules));
 }
 
 void add_placement(const ClaimedRun& run, ControlStatement& out) {

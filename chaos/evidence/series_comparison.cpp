@@ -9,7 +9,7 @@
 namespace roulette::chaos::evidence {
 
 std::string SeriesComparison::take(const std::string& run, const Derived& derived) {
-  const judge::RunRecords& records = *derived.stated->records;
+  const judge::RunRecords& records = *derived.judged->records;
   const std::string key = experiment::subject_of(records.experiment).judge_key();
   const auto make = experiment::registry().at<judge::RunJudge>(key).series;
   if (make == nullptr) return "";

@@ -34,17 +34,12 @@ std::string manifest_json(const std::string& run, std::int64_t views,
                             {"files", std::move(listed)}});
 }
 
-TestResults test_results(const judge::Verdict& verdict) {
+TestResults test_results(const judge::StatedVerdict& verdict) {
+  using enum judge::InvariantStatus;
   TestResults out;
-  out.verdict = verdict.verdict;
-  for (const judge::InvariantResult& invariant : verdict.invariants) {
-    switch (invariant.status) {
-      case judge::InvariantStatus::Pass: out.passed.push_back(invariant.id); break;
-      case judge::InvariantStatus::Fail: out.failed.push_back(invariant.id); break;
-      case judge::InvariantStatus::Inconclusive:
-      case judge::InvariantStatus::NotExercised: out.warned.push_back(invariant.id); break;
-    }
-  }
+  out.verdict = verdict.result;
+  for (const auto& [id, status] : verdict.invariants)
+    (status == Pass ? out.passed : status == Fail ? out.failed : out.warned).push_back(id);
   return out;
 }
 

@@ -1,6 +1,6 @@
 // What is vouched for: the manifest of a bundle and the in-toto statement over it.
 //
-// Invariant: both are functions of the files and of the verdict that the checkers derive from them;
+// Invariant: both are functions of the files and of the verdict among them;
 // verify makes them again and compares bytes, so no field of them can be edited alone.
 // Sources: in-toto Statement v1; in-toto test-result predicate v0.1.
 #pragma once
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/judge/verdict.h"
+#include "chaos/judge/stated_verdict.h"
 
 namespace roulette::chaos::evidence {
 
@@ -37,7 +37,7 @@ struct TestResults {
   std::string configuration = "experiment.yaml";  // the file that says what was tested
 };
 // The tests of a run are its invariants. Inconclusive and unexercised ones are `warned`.
-[[nodiscard]] TestResults test_results(const judge::Verdict& verdict);
+[[nodiscard]] TestResults test_results(const judge::StatedVerdict& verdict);
 
 // Subject: the manifest by its SHA-256. Result PASSED, FAILED or WARNED (inconclusive).
 [[nodiscard]] std::string statement_json(const std::string& run, const std::string& manifest,

@@ -58,7 +58,7 @@ class Verifier {
                                "the bundle of each run in ") +
                        kRunBundlesFolder + ": unpack it with tar, and use those"};
     check_manifest(bundle_, out_);
-    const auto rules = judge::stated_rules(files_->text("verdict.json"));
+    const auto rules = stated_ ? std::optional(stated_->rules) : std::nullopt;
     const bool later_rules = rules && *rules > judge::kCurrentRules;
     if (rules && *rules < min_rules_)
       find("verdict.json: judged under rules " + std::to_string(*rules) +
@@ -67,7 +67,8 @@ class Verifier {
     const Status faults = check_faults_are_known(std::string(files_->text("experiment.yaml")));
     const bool unknown = later_rules || !foreign.empty() || !faults;
     if (const Status looked = unknown ? Status{} : derive_again(); !looked) return looked.error();
-    const auto results = out_.verdict ? std::optional(test_results(*out_.verdict)) : std::nullopt;
+    const auto results =
+        out_.verdict && stated_ ? std::optional(test_results(*stated_)) : std::nullopt;
     check_signature(*files_, results, trusted_, authority_, out_);
     if (later_rules && out_.consistent())
       return Error{ErrorKind::Preflight,
@@ -136,19 +137,19 @@ class Verifier {
            ", but --governance requires " + governance_);
   }
 
-  // Whether its sentences differ from today's although it declares no older wording.
+  // Whether its sentences differ from today's although it names today's rules.
   bool compare_verdict(const judge::Verdict& derived) {
     const std::string_view text = files_->text("verdict.json");
-    const judge::StatedVerdict stated = judge::compare_stated(text, derived);
+    const judge::Comparison stated = judge::compare_stated(text, derived);
     if (stated.match == judge::Match::Differs)
       find("verdict.json does not match the records (it differs in " + stated.difference +
            "): the records give " + judge::verdict_name(derived.verdict) +
            (derived.reasons.empty() ? "" : ": ") + joined(derived.reasons, "; "));
     // A bundle is made after its run, so this is somebody's attempt to have views left unchecked.
-    if (out_.views > 0 && out_.views < judge::stated_wording(text))
+    if (stated_ && out_.views > 0 && out_.views < stated_->wording)
       find(std::string(kManifestFile) + ": it claims views of number " +
            std::to_string(out_.views) + ", which are older than its verdict.json");
-    if (stated.match == judge::Match::OlderWording) out_.older_text.emplace_back("verdict.json");
+    if (stated.match == judge::Match::OlderRules) out_.older_text.emplace_back("verdict.json");
     if (stated.match == judge::Match::OtherWording) out_.unchecked.emplace_back("verdict.json");
     return stated.match == judge::Match::OtherWording;
   }
@@ -227,6 +228,8 @@ class Verifier {
   std::string trusted_, authority_, governance_;
   judge::RulesVersion min_rules_;
   const RunFiles* files_ = &bundle_.files();
+  const std::optional<judge::StatedVerdict> stated_ =
+      judge::read_stated(files_->text("verdict.json"));
   std::optional<Derived> derived_;
   Verification out_;
 };

@@ -80,7 +80,7 @@ json fault_activity(const RunClock& clock, const judge::FaultRecord& fault, Span
 json run_of(const Facts& facts, const RunClock& clock, const json& experiment, Span load) {
   const json said{{"verdict", judge::verdict_name(facts.verdict.verdict)},
                   {"reasons", facts.verdict.reasons},
-                  {"rules", facts.verdict.rules},
+                  {"rules", judge::kCurrentRules},
                   {"under_other_rules", judge::other_result_lines(facts.verdict)},
                   {"coverage", judge::coverage_lines(facts.verdict)},
                   {"outages", judge::outage_lines(facts.verdict)},

@@ -30,7 +30,6 @@ std::string how_strong(const judge::Verdict& verdict) {
   std::string out = std::to_string(verdict.faults_proven) + " of " +
                     counted(verdict.faults_requested, "planned fault") + " took effect, during " +
                     counted(verdict.load_requested, verdict.labels.operation) + ".";
-  if (verdict.rules < judge::kClaimRules) return out;
   out += " Parts hit: " + std::to_string(strength.parts_hit.size()) + " of the " +
          std::to_string(strength.parts.size()) + " that take part.";
   if (!strength.not_tried.empty()) out += " Not tried: " + joined(strength.not_tried, ", ") + ".";

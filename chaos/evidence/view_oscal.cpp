@@ -109,7 +109,7 @@ class Documents {
 
   [[nodiscard]] std::string coverage_remarks() const {
     const judge::Verdict& verdict = facts_.verdict;
-    std::string out = "Judged under rules " + std::to_string(verdict.rules) + ".";
+    std::string out = "Judged under rules " + std::to_string(judge::kCurrentRules) + ".";
     for (const auto& lines : {judge::other_result_lines(verdict), judge::coverage_lines(verdict),
                               judge::outage_lines(verdict)}) {
       for (const std::string& line : lines) out += "\n" + line;

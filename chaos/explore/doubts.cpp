@@ -57,12 +57,10 @@ const judge::Finding* first_lasting(const WorkloadCells& workload,
 
 const judge::Finding* lasting_doubt(const WorkloadCells& workload, const judge::Verdict& verdict) {
   const bool stopped = interruption_of(verdict).has_value();
-  const bool has_claims = verdict.rules >= judge::kClaimRules;
-  if (stopped && !has_claims) return nullptr;  // its journal does not say what the stop caused
   const judge::Finding* doubt = first_lasting(workload, verdict.findings.inconclusive, stopped);
   // The reasons leave out some doubts where there is another one, which may be harmless.
   for (const judge::Claim& claim : verdict.claims) {
-    if (doubt == nullptr && has_claims) doubt = first_lasting(workload, claim.doubts, stopped);
+    if (doubt == nullptr) doubt = first_lasting(workload, claim.doubts, stopped);
   }
   return doubt;
 }

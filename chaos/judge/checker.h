@@ -72,16 +72,12 @@ struct Assessment {
   std::map<Topic, Reasons> reasons = {};
   std::string outcome = {};  // for the headline: "301 payments: none lost, none paid twice"
   std::optional<std::int64_t> watched_until_us = {};
-  bool recovery_measured = false;  // by a checker; otherwise it is the time until a victim is ready
   std::vector<Claim> stated = {};
 
-  // Statements with one id add up. Rules before `kClaimRules` ignore them, so stored verdicts stay
-  // as they are. An invariant takes only notes here: its Findings decide it.
-  void state(Claim claim);
-  // The same for a finding that those rules printed as a limit. Not for new findings.
-  void state_former_limit(Claim claim);
+  // Statements with one id add up. An invariant takes only notes here: its Findings decide it.
+  void state(Claim claim) { add_claim(stated, std::move(claim)); }
 
-  // These add to a topic's claim under all rules.
+  // These add to a topic's claim.
   void fail(Topic topic, Finding why) { reasons[topic].fail.push_back(std::move(why)); }
   void doubt(Topic topic, Finding why) { reasons[topic].inconclusive.push_back(std::move(why)); }
 };
@@ -91,13 +87,6 @@ struct Checker {
   std::function<void(const std::string& run_dir)> read = {};
   std::function<void(Assessment&)> check = {};
   std::function<void(Details&)> describe = {};  // only when a display asks
-};
-
-// How a list's reasons are spelled. Released verdicts fix this; it never changes a result.
-struct ReasonFormat {
-  const char* floor_code = "floor-settled";  // too few operations were completed
-  bool every_violation = false;   // else each invariant's first, and no Topic::Records beside it
-  bool own_fault_doubts = false;  // a checker already reports each fault that is not proven
 };
 
 struct CheckerList {
@@ -110,7 +99,7 @@ struct CheckerList {
   std::vector<std::string> required;  // invariants that must pass, not merely not fail
   // The components that take part in an operation. Unset: all that the run started.
   std::function<std::set<std::string>()> involved;
-  ReasonFormat format;
+  const char* floor_code = "floor-settled";  // too few operations were completed
   Labels labels;
 };
 

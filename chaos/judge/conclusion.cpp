@@ -31,9 +31,7 @@ Claim topic_claim(const Assessment& assessed, Topic topic) {
   return out;
 }
 
-// Nothing for an undecided invariant that older rules passed over.
-std::optional<Claim> invariant_claim(const InvariantResult& result, bool required,
-                                     RulesVersion rules) {
+Claim invariant_claim(const InvariantResult& result, bool required) {
   ROULETTE_ASSERT(result.status != InvariantStatus::Fail || !result.findings.empty());
   Claim out{result.id, result.checked, result.violation_count, result.findings};
   if (result.status == InvariantStatus::Pass || result.status == InvariantStatus::Fail) return out;
@@ -43,7 +41,6 @@ std::optional<Claim> invariant_claim(const InvariantResult& result, bool require
     out.add(Claim::waived(result.id, result.waived_by, std::move(untested)));
     return out;
   }
-  if (!required && rules < kClaimRules) return std::nullopt;
   const bool is_unexplained = !required && result.notes.empty();
   out.doubts.push_back(is_unexplained ? Finding("nothing-checked") : doubt_about(result));
   return out;
@@ -54,8 +51,7 @@ void add_invariant_claims(const CheckerList& list, Verdict& verdict) {
     // Not even a checker's own slip may claim a pass over nothing.
     if (result.status == InvariantStatus::Pass && result.checked == 0)
       result.status = InvariantStatus::Inconclusive;
-    if (auto claim = invariant_claim(result, is_required(list, result.id), verdict.rules))
-      verdict.claims.push_back(std::move(*claim));
+    verdict.claims.push_back(invariant_claim(result, is_required(list, result.id)));
   }
   for (const std::string& id : list.required) {
     if (!is_invariant(verdict, id))
@@ -112,22 +108,24 @@ void list_optional_doubts(const std::vector<Finding>& doubts, std::vector<Findin
   }
 }
 
+bool is_about_same_fault(const Finding& one, const Finding& other) {
+  return one.arguments.contains("signal") && other.arguments.contains("signal") &&
+         one.arguments.contains("fault") && other.arguments.contains("fault") &&
+         one.arguments.at("fault") == other.arguments.at("fault");
+}
+
 Reasons listed_reasons(const CheckerList& list, const Verdict& verdict) {
-  const ReasonFormat& format = list.format;
   Reasons out;
   std::vector<Finding> optional;
   for (const Claim& claim : verdict.claims) {
-    const bool of_invariant = is_invariant(verdict, claim.id);
-    for (const Finding& violation : claim.violations) {
-      out.fail.push_back(violation);
-      if (of_invariant && !format.every_violation) break;
+    out.fail.insert(out.fail.end(), claim.violations.begin(), claim.violations.end());
+    if (claim.id == claim_of(Topic::Records) && !out.inconclusive.empty()) continue;
+    const bool is_optional = is_invariant(verdict, claim.id) && !is_required(list, claim.id);
+    for (const Finding& doubt : claim.doubts) {
+      const auto repeats = [&](const Finding& known) { return is_about_same_fault(known, doubt); };
+      if (claim.id != claim_of(Topic::Faults) || std::ranges::none_of(out.inconclusive, repeats))
+        (is_optional ? optional : out.inconclusive).push_back(doubt);
     }
-    const bool doubted = !out.inconclusive.empty();
-    const bool failed = !out.fail.empty() && !format.every_violation;
-    if (claim.id == claim_of(Topic::Faults) && format.own_fault_doubts && doubted) continue;
-    if (claim.id == claim_of(Topic::Records) && (doubted || failed)) continue;
-    auto& doubts = of_invariant && !is_required(list, claim.id) ? optional : out.inconclusive;
-    doubts.insert(doubts.end(), claim.doubts.begin(), claim.doubts.end());
   }
   list_optional_doubts(optional, out.inconclusive);
   return out;
@@ -148,16 +146,6 @@ Finding doubt_about(const InvariantResult& result) {
   out.invariant = result.id;
   out.causes = result.notes;
   return out;
-}
-
-void Assessment::state(Claim claim) {
-  if (facts.rules >= kClaimRules) add_claim(stated, std::move(claim));
-}
-
-void Assessment::state_former_limit(Claim claim) {
-  if (facts.rules >= kClaimRules) return state(std::move(claim));
-  for (const std::vector<Finding>* found : {&claim.doubts, &claim.waivers, &claim.notes})
-    verdict.older_limits.insert(verdict.older_limits.end(), found->begin(), found->end());
 }
 
 void conclude(const CheckerList& list, Assessment& assessed) {

@@ -8,9 +8,8 @@
 
 namespace roulette::chaos::judge {
 
-Deadlines::Deadlines(const Events& events, RulesVersion rules)
-    : delays_(rules >= kClaimRules ? OwnDelays(events) : OwnDelays(Events{})),
-      load_began_us_(phases_of(events).baseline.value_or(0)) {}
+Deadlines::Deadlines(const Events& events)
+    : delays_(events), load_began_us_(phases_of(events).baseline.value_or(0)) {}
 
 // The tool blocks its own loop while it starts a system, which delays no operation.
 bool Deadlines::is_in_doubt(const MissedDeadline& missed) const {

@@ -1,7 +1,7 @@
 // Who is to blame for a missed deadline: the system under test, or the tool and its machine.
 //
 // Invariant: a stall only ever turns a violation into a doubt. It is never subtracted to meet a
-// deadline. Under rules before `kClaimRules` there are neither stalls nor holds.
+// deadline.
 #pragma once
 
 #include <cstdint>
@@ -26,9 +26,9 @@ struct MissedDeadline {
 
 class Deadlines {
  public:
-  Deadlines() : Deadlines(Events{}, kCurrentRules) {}
-  Deadlines(const Events& events, RulesVersion rules);
-  explicit Deadlines(const RunRecords& records) : Deadlines(records.log(), records.rules) {}
+  Deadlines() : Deadlines(Events{}) {}
+  explicit Deadlines(const Events& events);
+  explicit Deadlines(const RunRecords& records) : Deadlines(records.log()) {}
 
   // Whether stalls of the machine can explain the overrun.
   [[nodiscard]] bool is_in_doubt(const MissedDeadline& missed) const;

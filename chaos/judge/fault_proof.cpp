@@ -78,7 +78,7 @@ const PartEvent* held_call(const RunRecords& records, const FaultRecord& fault) 
 
 // Older records do not say which message was held for the fault. It was not later than the last.
 std::optional<Finding> lateness_defect(const RunRecords& records, const FaultRecord& fault) {
-  if (records.rules < kClaimRules || takes_nothing_down(fault)) return std::nullopt;
+  if (takes_nothing_down(fault)) return std::nullopt;
   std::int64_t held_us = 0;
   if (const PartEvent* call = held_call(records, fault)) {
     held_us = call->t_us;
@@ -134,8 +134,7 @@ std::optional<Finding> unlogged_moment(const RunRecords& records, const FaultRec
   for (const auto& moment : due) {
     if (moment.first.empty() || !moment.second) continue;
     // The tap's own record proves when it dropped a message. A busy tool hears of that later.
-    const bool may_be_late =
-        records.rules >= kNonceRules && !kind.tap_fate.empty() && moment.first == "reaped";
+    const bool may_be_late = !kind.tap_fate.empty() && moment.first == "reaped";
     const auto near = events_between(records.log().moments, *moment.second - kSlackUs,
                                      may_be_late ? kForever : *moment.second + kSlackUs);
     const bool logged = std::ranges::any_of(near, [&](const FaultMoment& e) {
@@ -148,7 +147,7 @@ std::optional<Finding> unlogged_moment(const RunRecords& records, const FaultRec
 
 // A kill of an idle replica says nothing about the one whose message was held.
 std::optional<Finding> sender_defect(const RunRecords& records, const FaultRecord& fault) {
-  if (records.recorded_under == kFirstRules || hits_message(fault)) return std::nullopt;
+  if (records.folder_version == FolderVersion::First || hits_message(fault)) return std::nullopt;
   const std::string& relation = fault.sender_relation;
   if (relation == "other-program" || (relation == "victim" && fault.sender == fault.victim))
     return std::nullopt;

@@ -157,9 +157,9 @@ class PartEvidence {
   }
 
   // Any part can name a server's address too. If it was hit, the records must show that the address
-  // is its own, or that its fault held a request up. Those of older rules name no owner.
+  // is its own, or that its fault held a request up. Older records name no owner.
   [[nodiscard]] bool only_names_server(const experiment::PartPlan& part) const {
-    if (std::min(records_.recorded_under, records_.rules) < kClaimRules) return false;
+    if (records_.folder_version < FolderVersion::WithNodeFacts) return false;
     if (!hit_.contains(part.name) || owns_address(part)) return false;
     const auto held_up = held_up_us_.find(part.name);
     return held_up == held_up_us_.end() || held_up->second <= kUnusual * usual_wait_us_.value_or(0);

@@ -29,9 +29,9 @@ bool was_read(const RunRecords& records, const std::string& file) {
 
 // A fault that was scheduled and is not proven is a doubt, and nothing waives that.
 void waive_faults(const RunRecords& records, Assessment& out) {
-  if (records.rules >= kClaimRules && !records.faults.empty()) return;
+  if (!records.faults.empty()) return;
   const char* key = records.experiment.faults.empty() ? "faults" : "workload.duration_s";
-  out.state_former_limit(Claim::waived("fault-tested", key, Finding("no-fault-tested")));
+  out.state(Claim::waived("fault-tested", key, Finding("no-fault-tested")));
 }
 
 void prove_faults(const CheckerList& list, Assessment& out) {
@@ -64,8 +64,8 @@ void prove_faults(const CheckerList& list, Assessment& out) {
   if (waived.empty()) return;
   std::vector<std::string> ids;
   for (const std::uint64_t id : waived) ids.push_back(std::to_string(id));
-  out.state_former_limit(Claim::waived("optional-faults-injected", "sequence.optional",
-                                       Finding("faults-not-injected", {{"faults", ids}})));
+  out.state(Claim::waived("optional-faults-injected", "sequence.optional",
+                          Finding("faults-not-injected", {{"faults", ids}})));
   if (verdict.faults_proven == 0) out.doubt(Topic::Floors, {"no-fault-tested"});
 }
 
@@ -73,10 +73,9 @@ void prove_faults(const CheckerList& list, Assessment& out) {
 void check_ending(Assessment& out) {
   const RunFacts& facts = out.facts;
   if (facts.interrupted) {
-    Finding stopped("interrupted", {{"why", facts.interruption}});
-    if (facts.rules >= kClaimRules)
-      stopped.arguments["by"] = std::string(record::stopper_name(facts.stopped_by));
-    out.doubt(Topic::Ending, std::move(stopped));
+    out.doubt(Topic::Ending, {"interrupted",
+                              {{"why", facts.interruption},
+                               {"by", std::string(record::stopper_name(facts.stopped_by))}}});
   }
   for (const std::string& problem : facts.problems) {
     Finding failed("run-problem", {{"problem", problem}});
@@ -122,7 +121,7 @@ void check_floors(const CheckerList& list, Assessment& out) {
         {what, "at least " + std::to_string(wanted), std::to_string(count), count >= wanted});
   };
   const experiment::Floor& floor = list.records->experiment.floor;
-  at_least(list.format.floor_code, "completed " + list.labels.operation + "s", verdict.load_settled,
+  at_least(list.floor_code, "completed " + list.labels.operation + "s", verdict.load_settled,
            floor.settled);
   at_least("floor-faults", "proven faults", verdict.faults_proven, floor.kills);
   at_least("floor-points", "points with a fault", verdict.faults_by_point.size(), floor.points);
@@ -142,8 +141,7 @@ std::string proven_faults(const CheckerList& list) {
 
 void measure_faults(const RunRecords& records, Assessment& out) {
   for (const auto& [role, back] : recoveries(records)) {
-    if (!back.ms.empty() && !out.recovery_measured)
-      out.verdict.recovery_ms[role] = quantiles(back.ms);
+    if (!back.ms.empty()) out.verdict.recovery_ms[role] = quantiles(back.ms);
   }
   for (const FaultRecord& fault : records.faults) {
     if (!fault.fired || !out.watched_until_us) continue;
@@ -156,7 +154,6 @@ Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFac
   const RunRecords& records = *list.records;
   Verdict verdict;
   verdict.labels = list.labels;
-  verdict.rules = facts.rules;
   verdict.seed = records.experiment.seed;
   verdict.memory_mb = facts.memory_mb;
   Assessment out{run_dir, facts, verdict};
@@ -190,8 +187,7 @@ Result<JudgedRun> judge(const std::string& run_dir, CheckerList list, const RunF
   if (const Status folder = check_folder(run_dir); !folder) return folder.error();
   RunRecords& records = *list.records;
   records.interrupted = facts.interrupted;
-  records.rules = facts.rules;
-  records.recorded_under = facts.recorded_under;
+  records.folder_version = facts.folder_version;
   for (const Checker& checker : list.checkers) {
     if (checker.read) checker.read(run_dir);
   }

@@ -62,7 +62,7 @@ void note_graceful_stops(const RunRecords& records, Assessment& out) {
   }
   if (stopped.empty()) return;
   const std::vector<std::string> parts(stopped.begin(), stopped.end());
-  out.state_former_limit(
+  out.state(
       Claim::waived("crash-tested", "faults", Finding("crash-not-tested", {{"parts", parts}})));
 }
 
@@ -73,9 +73,8 @@ void note_spared_connections(const RunRecords& records, Assessment& out) {
   }
   if (spared.empty()) return;
   const std::vector<std::string> addresses(spared.begin(), spared.end());
-  out.state_former_limit(
-      Claim::waived("all-connections-affected", "system.parts",
-                    Finding("connections-not-affected", {{"addresses", addresses}})));
+  out.state(Claim::waived("all-connections-affected", "system.parts",
+                          Finding("connections-not-affected", {{"addresses", addresses}})));
 }
 
 // Without a quorum, a stall that goes unseen can only make a run fail.
@@ -100,7 +99,7 @@ void note_deaths(const RunRecords& records, Assessment& out) {
 void check_run(const RunRecords& records, const std::vector<std::string>& environment_keys,
                Assessment& out) {
   if (const auto defect = terms_defect(out.run_dir, *records.experiment.system, environment_keys))
-    out.doubt(records.rules < kClaimRules ? Topic::Invariants : Topic::Folder, *defect);
+    out.doubt(Topic::Folder, *defect);
   for (const std::string& exit : out.facts.unasked_exits)
     out.doubt(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
   if (!phases_of(records.log()).settle) out.doubt(Topic::Ending, {"run-not-ended"});
@@ -115,11 +114,11 @@ void check_run(const RunRecords& records, const std::vector<std::string>& enviro
 
 // The points of one tap first, since that is where the wanted one should have been.
 std::vector<std::string> points_to_name(const std::map<std::string, std::uint64_t>& observed,
-                                        const std::string& tap, RulesVersion rules) {
+                                        const std::string& tap) {
   std::vector<std::string> names;
   for (const auto& [name, count] : observed) names.push_back(name);
   const auto of_tap = [&](const std::string& name) { return name.starts_with(tap + "."); };
-  if (rules >= kNonceRules) std::ranges::stable_partition(names, of_tap);
+  std::ranges::stable_partition(names, of_tap);
   names.resize(std::min(names.size(), kMaxPointsNamed));
   return names;
 }
@@ -164,7 +163,7 @@ CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker 
   list.prove = [records](const FaultRecord& fault) { return observed_defect(*records, fault); };
   list.fault_noun = [](const FaultRecord& fault) { return fault::find_fault(fault.signal)->noun; };
   list.involved = [records] { return involved_parts(*records, {}); };
-  list.format.floor_code = "floor-completed";
+  list.floor_code = "floor-completed";
   return list;
 }
 
@@ -355,11 +354,6 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
   if (absences.empty()) findings.not_exercised({"no-part-restarted"}, "faults");
 }
 
-void doubt_if_inconclusive(const InvariantResult& result, Assessment& out) {
-  if (out.facts.rules < kClaimRules && result.status == InvariantStatus::Inconclusive)
-    out.doubt(Topic::Invariants, doubt_about(result));
-}
-
 // A lost or replaced message is also recorded as held.
 std::map<std::string, std::uint64_t> observed_points(const RunRecords& records) {
   std::map<std::string, std::uint64_t> out;
@@ -388,10 +382,10 @@ std::vector<Finding> point_doubts(const RunRecords& records) {
       continue;
     const auto found = observed.find(fault.point);
     if (found == observed.end()) {
-      const std::vector<std::string> names = points_to_name(observed, point->tap, records.rules);
+      const std::vector<std::string> names = points_to_name(observed, point->tap);
       out.push_back(Finding("point-never-occurred", {{"point", fault.point}, {"observed", names}}));
     } else if (!fault.has_hit && !records.experiment.sequence &&
-               (records.rules < kClaimRules || fault.let_pass.value_or(0) < fault.occurrence)) {
+               fault.let_pass.value_or(0) < fault.occurrence) {
       out.push_back(Finding("point-too-rare", {{"point", fault.point},
                                                {"count", found->second},
                                                {"fault", fault.fault_id},

@@ -64,8 +64,6 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
                    const FirstSuccess& first_success,
                    const std::function<void(const Absence&, const Finding&)>& on_late,
                    Findings& findings);
-// For rules before `kClaimRules`, under which only a required invariant was a doubt by itself.
-void doubt_if_inconclusive(const InvariantResult& result, Assessment& out);
 
 [[nodiscard]] std::map<std::string, std::uint64_t> observed_points(const RunRecords& records);
 // Why faults at a tap's points did not fire: the point never occurred, or too rarely.

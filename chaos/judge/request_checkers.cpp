@@ -121,7 +121,7 @@ void check_parts_return(const RequestRecords& records, const FirstSuccess& first
   const auto on_late = [&](const Absence&, const Finding& late) { findings.violation(late); };
   if (findings.usable())
     check_returns(records, watched_until_us(records), first_success, on_late, findings);
-  doubt_if_inconclusive(out.verdict.invariants.emplace_back(findings.result()), out);
+  out.verdict.invariants.push_back(findings.result());
   note_return_objectives(records, out.verdict);
 }
 
@@ -206,7 +206,7 @@ void measure_load(const RequestRecords& records, const KeyedOperations& operatio
   const PhaseSamples samples = samples_by_phase(records.events, waits);
   verdict.withdrawal_undisturbed = quantiles_of(samples.undisturbed);
   verdict.withdrawal_disturbed = quantiles_of(samples.disturbed);
-  if (records.skipped_turns > 0) out.state_former_limit(load_claim(records));
+  if (records.skipped_turns > 0) out.state(load_claim(records));
   if (verdict.load_requested == 0) return;
   verdict.availability =
       static_cast<double>(std::ranges::count_if(waits, is_prompt_success)) /

@@ -1,8 +1,8 @@
-// Versions of the rules that turn records into a verdict.
+// The version of the rules that turn records into a verdict, and of the records that they read.
 //
-// Invariant: the same records judged under the same rules give the same result, statuses, counts
-// and findings in every later build. A change to any of these needs a new version and is gated by
-// `RunRecords::rules`. docs/audit/evidence.md lists what each version changed.
+// Invariant: only the current rules judge. A release that changes a result, a status, a count or a
+// finding raises the version, and the verdicts of earlier ones are then shown beside today's
+// (stated_verdict.h). docs/audit/evidence.md lists the versions.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,15 @@ namespace roulette::chaos::judge {
 
 using RulesVersion = std::uint32_t;
 
-inline constexpr RulesVersion kFirstRules = 1;   // its verdict.json names no version
-inline constexpr RulesVersion kNonceRules = 3;   // `nonce-unique` for payments by a user's system
-inline constexpr RulesVersion kClaimRules = 4;   // the verdict lists its claims (claim.h)
-inline constexpr RulesVersion kMetricRules = 5;  // one definition of an outage, and of a recovery
+inline constexpr RulesVersion kFirstRules = 1;  // its verdict.json names no version
 inline constexpr RulesVersion kCurrentRules = 5;
+
+// The version of a run's journal.json. An older folder gives fewer facts.
+enum class FolderVersion : std::uint8_t {
+  First = 2,
+  WithHolds = 3,      // also the sender of a held message
+  WithNodeFacts = 4,  // also the owner of a port, and who stopped the run
+  Current = WithNodeFacts,
+};
 
 }  // namespace roulette::chaos::judge

@@ -24,10 +24,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// 1 had no digest of environment.json. 2 has the fields of 3, and may be judged by the first rules.
-// 4 adds `stopped_by` and `problems_after_stop`.
-constexpr int kVersion = 4;
-constexpr int kOldestVersion = 2;
+constexpr int kVersion = static_cast<int>(FolderVersion::Current);
+constexpr int kOldestVersion = static_cast<int>(FolderVersion::First);
 constexpr char kFormat[] = "roulette-run";
 // What a verdict is read from, beside everything in state/; what it was made on, who allowed it.
 constexpr std::array<const char*, 6> kTopRecords{"audit.ndjson",  "environment.json",
@@ -145,9 +143,7 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
   }
   try {
     JournalFile journal = parse_journal(j);
-    journal.facts.recorded_under = version == kVersion         ? kClaimRules
-                                   : version == kOldestVersion ? kFirstRules
-                                                               : kFirstRules + 1;
+    journal.facts.folder_version = static_cast<FolderVersion>(version.get<int>());
     // A line twice, moved or cut where it does not show: what else was lost, nobody knows.
     if (json_document(j) != text.str())
       journal.damage.push_back({"file-reformatted", {{"file", "journal.json"}}});
@@ -172,17 +168,6 @@ void compare_records(const std::map<std::string, std::string>& then,
   for (const auto& [name, digest] : now) {
     if (!then.contains(name)) problems.push_back({"file-added", {{"file", name}}});
   }
-}
-
-Status check_rules(const std::string& run_dir, RulesVersion rules, RulesVersion recorded_under) {
-  const std::string named = run_dir + "/verdict.json names rules " + std::to_string(rules);
-  if (rules > kCurrentRules)
-    return Error{ErrorKind::Preflight, named + ", and this roulette knows rules up to " +
-                                           std::to_string(kCurrentRules) + ": use a later one"};
-  if (rules < recorded_under)
-    return Error{ErrorKind::Preflight, named + ", but its records were written for rules " +
-                                           std::to_string(recorded_under) + " or later"};
-  return {};
 }
 
 }  // namespace
@@ -213,13 +198,9 @@ Result<std::string> run_journal_json(const std::string& run_dir,
                             {"records", *records}});
 }
 
-Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion rules,
-                                       const RecordDigests& known) {
+Result<JudgedRun> judge_folder_records(const std::string& run_dir, const RecordDigests& known) {
   Result<JournalFile> journal = read_journal(run_dir);
   if (!journal) return journal.error();
-  if (const Status valid = check_rules(run_dir, rules, journal->facts.recorded_under); !valid)
-    return valid.error();
-  journal->facts.rules = rules;
   Result<experiment::Experiment> experiment =
       experiment::load_experiment(run_dir + "/experiment.yaml");
   if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
@@ -233,17 +214,18 @@ Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion 
   return judge(run_dir, checkers_for(*experiment), journal->facts);
 }
 
-Result<JudgedRun> judge_folder_again(const std::string& run_dir) {
+Result<JudgedRun> judge_folder_again(const std::string& run_dir, const RecordDigests& known) {
   std::ostringstream text;
   if (std::ifstream in(run_dir + "/verdict.json", std::ios::binary); in) text << in.rdbuf();
-  const RulesVersion stated = stated_rules(text.str()).value_or(kCurrentRules);
-  Result<JudgedRun> then = judge_folder_records(run_dir, stated);
-  if (!then || stated == kCurrentRules) return then;
-  Result<JudgedRun> today = judge_folder_records(run_dir);
-  if (!today) return today;
-  if (is_worse(today->verdict.verdict, then->verdict.verdict)) std::swap(*then, *today);
-  note_other_result(then->verdict, today->verdict);
-  return then;
+  const std::optional<StatedVerdict> stated = read_stated(text.str());
+  if (stated && stated->rules > kCurrentRules)
+    return Error{ErrorKind::Preflight, run_dir + "/verdict.json names rules " +
+                                           std::to_string(stated->rules) +
+                                           ", and this roulette knows rules up to " +
+                                           std::to_string(kCurrentRules) + ": use a later one"};
+  Result<JudgedRun> out = judge_folder_records(run_dir, known);
+  if (out && stated) take_older_verdict(*stated, out->verdict);
+  return out;
 }
 
 Result<Verdict> judge_folder(const std::string& run_dir) {
@@ -268,7 +250,8 @@ void require_signature(const std::string& run_dir, Verdict& verdict) {
   Reasons reasons = std::move(verdict.findings);
   reasons.inconclusive.push_back(missing);
   set_result(verdict, std::move(reasons));
-  if (verdict.other && verdict.other->verdict == VerdictKind::Pass) verdict.other.reset();
+  if (verdict.older && verdict.older->today == VerdictKind::Pass)
+    verdict.older->today = VerdictKind::Inconclusive;
 }
 
 }  // namespace roulette::chaos::judge

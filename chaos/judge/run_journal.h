@@ -34,14 +34,13 @@ struct RunSpan {
 void require_signature(const std::string& run_dir, Verdict& verdict);
 // Name within the run folder -> SHA-256 in hex.
 using RecordDigests = std::map<std::string, std::string>;
-// As judge_folder(), with records and details. Rules that this build does not know, or that
-// are older than the records' format, are ErrorKind::Preflight. `known`: files that the caller has
-// hashed, and that it guards against changes.
+// As judge_folder(), with records and details. `known`: files that the caller has hashed, and that
+// it guards against changes.
 [[nodiscard]] Result<JudgedRun> judge_folder_records(const std::string& run_dir,
-                                                     RulesVersion rules = kCurrentRules,
                                                      const RecordDigests& known = {});
-// Under the rules that the folder's verdict.json names and under today's. The worse result counts;
-// of equal ones, that of the folder's own rules. `Verdict::other` has the other one if it differs.
-[[nodiscard]] Result<JudgedRun> judge_folder_again(const std::string& run_dir);
+// The same, beside a verdict.json of older rules (`Verdict::older`). One of later rules is
+// ErrorKind::Preflight.
+[[nodiscard]] Result<JudgedRun> judge_folder_again(const std::string& run_dir,
+                                                   const RecordDigests& known = {});
 
 }  // namespace roulette::chaos::judge

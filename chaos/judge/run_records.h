@@ -146,8 +146,7 @@ struct Phases {
 struct RunRecords {
   scratch::Lease lease;  // first, so that it ends last
   experiment::Experiment experiment;
-  RulesVersion rules = kCurrentRules;           // to judge by
-  RulesVersion recorded_under = kCurrentRules;  // older records lack what later rules read
+  FolderVersion folder_version = FolderVersion::Current;
   bool interrupted = false;  // the end-of-run order was not kept: liveness cannot be judged
   std::vector<Source> sources;
   std::uint16_t faults_file = 0, events_file = 0;

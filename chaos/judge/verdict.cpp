@@ -69,8 +69,6 @@ void set_result(Verdict& verdict, Reasons listed) {
 
 std::vector<ClaimLimit> limits_of(const Verdict& verdict) {
   std::vector<ClaimLimit> out;
-  for (const Finding& limit : verdict.older_limits) out.push_back({limit});
-  if (verdict.rules < kClaimRules) return out;
   for (const Claim& claim : verdict.claims) {
     for (const Finding& waiver : claim.waivers) out.push_back({waiver, claim.id, claim.waived_by});
     for (const Finding& note : claim.notes) out.push_back({note, claim.id});

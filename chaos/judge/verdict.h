@@ -73,11 +73,11 @@ struct SignalFigures {
 // The buckets of an HDR histogram that are not empty: the highest value in us, and the count.
 using Buckets = std::vector<std::pair<std::int64_t, std::uint64_t>>;
 
-// What the same records give under another version of the rules.
-struct OtherResult {
-  RulesVersion rules = kCurrentRules;
-  VerdictKind verdict = VerdictKind::Inconclusive;
-  std::vector<std::string> reasons;
+// Of a run that an earlier release judged: what its verdict.json states, and what today's rules
+// derive from its records. `Verdict::verdict` is the worse one.
+struct OlderVerdict {
+  RulesVersion rules = kFirstRules;
+  VerdictKind stated = VerdictKind::Inconclusive, today = VerdictKind::Inconclusive;
 };
 
 // One part of the system under test.
@@ -113,8 +113,7 @@ struct Objective {
 
 struct Verdict {
   VerdictKind verdict = VerdictKind::Inconclusive;
-  RulesVersion rules = kCurrentRules;
-  std::vector<Claim> claims;  // in verdict.json from `kClaimRules` on
+  std::vector<Claim> claims;
   Reasons findings;
   std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
   std::uint64_t seed = 0;
@@ -132,15 +131,12 @@ struct Verdict {
   std::map<std::string, double>
       steady_state;  // metric of the file's hypothesis -> what was measured
   Coverage coverage;
-  Strength strength;  // in verdict.json from `kClaimRules` on
-  std::vector<Finding> older_limits;  // what rules before `kClaimRules` only printed
+  Strength strength;
   std::vector<Outage> outages;
   // Where a workload measures them; otherwise empty, and not in verdict.json.
   std::map<std::string, SignalFigures> by_signal;
   std::map<std::string, Buckets> histograms;  // of `withdrawal_*`: "undisturbed", "disturbed"
-  // Of a run under older rules, where those and today's give different results. Not in
-  // verdict.json.
-  std::optional<OtherResult> other;
+  std::optional<OlderVerdict> older;  // not in verdict.json
   // "12 kills, 301 payments: none lost, none paid twice", or what the records say instead. Not in
   // verdict.json.
   std::string headline;
@@ -151,6 +147,11 @@ struct Verdict {
   std::string harm;  // "1 of 57 payments was made twice"
   std::vector<Objective> objectives;
   Labels labels;
+
+  // What the run's verdict.json says, and what today's rules say.
+  [[nodiscard]] RulesVersion stated_rules() const { return older ? older->rules : kCurrentRules; }
+  [[nodiscard]] VerdictKind stated() const { return older ? older->stated : verdict; }
+  [[nodiscard]] VerdictKind today() const { return older ? older->today : verdict; }
 };
 // Fail if any claim is violated, else inconclusive if any is open or there is none.
 [[nodiscard]] VerdictKind result_of(const std::vector<Claim>& claims);
@@ -160,7 +161,7 @@ void set_result(Verdict& verdict, Reasons listed);
 // An entry of `coverage.limits` in verdict.json: a waiver or a note of a claim.
 struct ClaimLimit {
   Finding finding;
-  std::string claim = {};      // empty under older rules
+  std::string claim;
   std::string waived_by = {};  // empty for a note
 };
 [[nodiscard]] std::vector<ClaimLimit> limits_of(const Verdict& verdict);
@@ -181,8 +182,7 @@ struct RunFacts {
   std::map<std::string, double> memory_mb;
   std::vector<experiment::FaultInstance>
       unscheduled;                                // struck besides the schedule: a matrix's cells
-  RulesVersion rules = kCurrentRules;             // to judge by
-  RulesVersion recorded_under = kCurrentRules;    // the oldest rules that may judge these records
+  FolderVersion folder_version = FolderVersion::Current;
   // Where these facts are from journal.json: what happened to the folder since the run ended.
   std::optional<std::vector<Finding>> damage;
 };
@@ -192,7 +192,7 @@ struct RunFacts {
                                     const experiment::Experiment& experiment,
                                     const RunFacts& facts);
 [[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json
-// `strength` of verdict.json, whatever the rules.
+// `strength` of verdict.json.
 [[nodiscard]] std::string strength_json(const Strength& strength, const std::string& operation);
 
 }  // namespace roulette::chaos::judge

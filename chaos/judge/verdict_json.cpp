@@ -117,8 +117,7 @@ Json coverage_json(const Verdict& verdict) {
   const Coverage& coverage = verdict.coverage;
   Json limits = Json::array();
   for (const ClaimLimit& limit : limits_of(verdict)) {
-    Json head{{"text", text_of(limit.finding)}};
-    if (!limit.claim.empty()) head["claim"] = limit.claim;
+    Json head{{"text", text_of(limit.finding)}, {"claim", limit.claim}};
     if (!limit.waived_by.empty()) head["waived_by"] = limit.waived_by;
     limits.push_back(with_finding(std::move(head), limit.finding));
   }
@@ -129,9 +128,8 @@ Json coverage_json(const Verdict& verdict) {
           {"limits", std::move(limits)}};
 }
 
-// The keys that the first releases did not write.
-void add_versioned_keys(const Verdict& v, Json& out) {
-  out["rules"] = v.rules;
+void add_findings_and_metrics(const Verdict& v, Json& out) {
+  out["rules"] = kCurrentRules;
   out["wording"] = kWording;
   out["findings"] = findings_json(v);
   out["violation_counts"] = Json::object();
@@ -194,12 +192,10 @@ std::string verdict_json(const Verdict& v) {
   out["memory_mb"] = Json::object();
   for (const auto& [role, mb] : v.memory_mb) out["memory_mb"][role] = mb;
   if (!v.steady_state.empty()) out["steady_state"] = v.steady_state;
-  add_versioned_keys(v, out);
-  if (v.rules >= kClaimRules) {
-    out["claims"] = Json::array();
-    for (const Claim& claim : v.claims) out["claims"].push_back(json_of(claim));
-    out["strength"] = strength_object(v.strength, v.labels.operation);
-  }
+  add_findings_and_metrics(v, out);
+  out["claims"] = Json::array();
+  for (const Claim& claim : v.claims) out["claims"].push_back(json_of(claim));
+  out["strength"] = strength_object(v.strength, v.labels.operation);
   // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
   return json_document(out);
 }

@@ -48,8 +48,7 @@ std::string chain_line(const ChainConditions& chain) {
 }
 
 std::string limit_label(const ClaimLimit& limit) {
-  if (!limit.waived_by.empty()) return "waived by `" + limit.waived_by + "`";
-  return limit.claim.empty() ? "limit" : limit.claim;
+  return limit.waived_by.empty() ? limit.claim : "waived by `" + limit.waived_by + "`";
 }
 
 bool is_component(const Verdict& verdict, const std::string& name) {
@@ -147,8 +146,6 @@ std::vector<std::string> outage_lines(const Verdict& verdict) {
 }
 
 std::map<std::string, Quantiles> process_recoveries(const Verdict& verdict) {
-  // Those of a signer were times until the first use. outage_lines() has both figures.
-  if (verdict.rules < kMetricRules && !verdict.by_signal.empty()) return {};
   std::map<std::string, Quantiles> out = verdict.recovery_ms;
   if (!is_component(verdict, kTapRole)) out.erase(kTapRole);
   return out;
@@ -165,18 +162,11 @@ std::string unanswered_line(const Quantiles& baseline, const Quantiles& disturbe
 }
 
 std::vector<std::string> other_result_lines(const Verdict& verdict) {
-  if (!verdict.other) return {};
-  const OtherResult& other = *verdict.other;
-  const bool other_is_today = other.rules > verdict.rules;
-  const VerdictKind then = other_is_today ? verdict.verdict : other.verdict;
-  const VerdictKind today = other_is_today ? other.verdict : verdict.verdict;
-  std::vector<std::string> out{
-      "under rules " + std::to_string(std::min(other.rules, verdict.rules)) +
-      ", which judged the run: " + verdict_name(then) + "; under today's rules " +
-      std::to_string(kCurrentRules) + ": " + verdict_name(today) + " (the worse result counts)"};
-  for (const std::string& reason : other.reasons)
-    out.push_back("  rules " + std::to_string(other.rules) + ": " + reason);
-  return out;
+  if (verdict.stated() == verdict.today()) return {};
+  return {"under rules " + std::to_string(verdict.stated_rules()) +
+          ", which judged the run: " + verdict_name(verdict.stated()) + "; under today's rules " +
+          std::to_string(kCurrentRules) + ": " + verdict_name(verdict.today()) +
+          " (the worse result counts)"};
 }
 
 void add_fault_steps(const FaultRecord& fault, const std::string& record,

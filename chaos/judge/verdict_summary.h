@@ -25,7 +25,7 @@ struct FaultRecord;
 [[nodiscard]] const char* completed_word(const Verdict& verdict);
 // Empty where every request in the two figures was answered.
 [[nodiscard]] std::string unanswered_line(const Quantiles& baseline, const Quantiles& disturbed);
-// Both results and the reasons of `Verdict::other`; none without it.
+// Both results of `Verdict::older`, if they differ.
 [[nodiscard]] std::vector<std::string> other_result_lines(const Verdict& verdict);
 
 // Appends the injection of a fault that fired, and its victim's recovery. `record` is the fault's.

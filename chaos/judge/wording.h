@@ -20,8 +20,6 @@ namespace roulette::chaos::judge {
 // Raised with every release whose templates or views (chaos/evidence/views.h) give other bytes for
 // the same records. Text of an older wording is covered by the signature only.
 inline constexpr std::int64_t kWording = 7;
-inline constexpr std::int64_t kFirstClaimWording = 6;   // no verdict of `kClaimRules` has an older
-inline constexpr std::int64_t kFirstMetricWording = 7;  // likewise for `kMetricRules`
 
 struct Wording {
   std::string_view code;

@@ -121,6 +121,9 @@ std::span<const Wording> run_wording() {
       {"file-changed", "{file} was changed after the run (its SHA-256 differs from journal.json)",
        kAltered},
       {"file-added", "{file} was added after the run", "Remove the file from the run folder."},
+      {"older-verdict-worse",
+       "the release that made this run judged it as {result}, under rules {rules}",
+       "Read `reasons` in its verdict.json, and run the experiment again."},
       {"identity-missing",
        "identity.dsse.json, the cluster's own signature of these records, is missing", kIncomplete},
   };

@@ -84,13 +84,9 @@ void check_invariants(const History& history, judge::Assessment& out) {
   });
   const std::vector<std::string> required = required_by(history.experiment);
   for (judge::InvariantResult& result : results) {
-    if (history.rules >= judge::kClaimRules && met_no_occasion(result) &&
-        std::ranges::count(required, result.id) == 0)
+    if (met_no_occasion(result) && std::ranges::count(required, result.id) == 0)
       result.status = judge::InvariantStatus::NotExercised;
-    if (result.status != judge::InvariantStatus::NotExercised) continue;
-    result.waived_by = "require";
-    if (history.rules < judge::kClaimRules)
-      out.verdict.older_limits.push_back({"invariant-untested", {{"id", result.id}}});
+    if (result.status == judge::InvariantStatus::NotExercised) result.waived_by = "require";
   }
 }
 

@@ -25,8 +25,8 @@ std::vector<judge::Wait> signing_waits(const History& history) {
   }
   const auto end_us = judge::unanswered_until(history);
   for (const SessionOpened& e : history.events.opened) {
-    if (end_us && done.insert(e.withdrawal_id).second)
-      out.push_back({e.t_us, std::max(e.t_us, *end_us), true});
+    if (done.insert(e.withdrawal_id).second)
+      out.push_back({e.t_us, std::max(e.t_us, end_us), true});
   }
   return out;
 }
@@ -116,7 +116,7 @@ std::vector<judge::Interval> signing_stalls(const History& history) {
 }
 
 std::vector<judge::ServiceOutage> signing_outages(const History& history) {
-  const std::int64_t end_us = std::max(judge::unanswered_until(history).value_or(0),
+  const std::int64_t end_us = std::max(judge::unanswered_until(history),
                                        judge::phases_of(history.events).drain.value_or(0));
   std::vector<judge::Wait> waits = owed_signatures(history);
   for (judge::Wait& wait : waits) {

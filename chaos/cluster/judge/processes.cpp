@@ -144,10 +144,9 @@ class Stops {
 
   void check_stop(const judge::Lifecycle& start) {
     const judge::Exited* exit = next_exit(start.process, start.t_us);
-    // After an exit for another reason, a kill hit the next incarnation and excuses nothing. Under
-    // older rules it did.
+    // After an exit for another reason, a kill hit the next incarnation and excuses nothing.
     const bool cut_short = exit == nullptr || exit->signal == kSigkill;
-    if (killed_meanwhile(start) && (cut_short || history_.rules < judge::kClaimRules)) return;
+    if (killed_meanwhile(start) && cut_short) return;
     out_.checked();
     if (exit == nullptr)
       return out_.violation(start.at, {"stop-without-exit", {{"process", start.process}}});

@@ -33,10 +33,6 @@ class WallClock {
   explicit WallClock(const History& history) {
     const std::vector<judge::Phase>& phases = history.events.phases;
     auto phase = phases.begin();
-    if (history.rules < judge::kClaimRules) {
-      for (; phase != phases.end() && settings_.empty(); ++phase) read(*phase);
-      return;
-    }
     for (const RequestReceived& request : history.events.requests) {
       for (; phase != phases.end() && phase->t_us <= request.t_us; ++phase) read(*phase);
       read(request);
@@ -170,8 +166,7 @@ class Refusal {
       return fault.token_back_us && fault.sent_us <= session.t_us &&
              session.t_us <= *fault.token_back_us;
     };
-    if (history_.rules < judge::kClaimRules ||
-        first_opened_.at(session.session_digest) >= loss.from ||
+    if (first_opened_.at(session.session_digest) >= loss.from ||
         std::ranges::none_of(history_.faults, took_token))
       return false;
     const auto& shares = shares_[session.session_digest];

@@ -24,7 +24,7 @@ class Agreement {
     const std::set<std::string> lost = history_.lost();
     for (const Replica& replica : history_.replicas) {
       const bool excused = lost.contains(replica.name) && !history_.source(replica.source).present;
-      if (excused && history_.rules >= judge::kClaimRules) continue;
+      if (excused) continue;
       compare_entries(replica);
       take_digests(replica);
       compare_with_replay(replica);

@@ -25,7 +25,6 @@ bool hangs(const judge::FaultRecord& fault) {
 // The fault, as long as it can have lasted: the tool restores the token after `token_back_us`, and
 // then logs `token_back`.
 judge::FaultRecord until_logged_return(const History& history, judge::FaultRecord fault) {
-  if (history.rules < judge::kClaimRules) return fault;
   const auto later =
       judge::events_between(history.events.moments, *fault.token_back_us, judge::kForever);
   const auto logged = std::ranges::find_if(later, [&](const judge::FaultMoment& e) {

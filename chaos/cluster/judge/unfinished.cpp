@@ -22,8 +22,7 @@ bool was_still_signing(const History& history, const judge::Interval& wait) {
 std::optional<judge::Finding> backlog_doubt(const History& history) {
   const judge::Phases phases = judge::phases_of(history.events);
   const Replica* replica = history.reference();
-  if (history.rules < judge::kClaimRules || !phases.drain || !phases.settle || replica == nullptr ||
-      history.lasting_quorum_loss())
+  if (!phases.drain || !phases.settle || replica == nullptr || history.lasting_quorum_loss())
     return std::nullopt;
   const auto count = std::ranges::count_if(replica->withdrawals, [](const WithdrawalRow& row) {
     return row.state != "settled" && row.state != "rejected";

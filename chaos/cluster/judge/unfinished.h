@@ -11,7 +11,7 @@
 namespace roulette::chaos::cluster {
 
 // A doubt if the run stopped waiting while the cluster was still signing or the machine stalled.
-// Nothing if every withdrawal is finished, and under rules before `kClaimRules`.
+// Nothing if every withdrawal is finished.
 [[nodiscard]] std::optional<judge::Finding> backlog_doubt(const History& history);
 
 }  // namespace roulette::chaos::cluster

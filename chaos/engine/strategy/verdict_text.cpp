@@ -94,7 +94,8 @@ void add_figures(const judge::Verdict& v, VerdictLines& out) {
   }
   out.list("", judge::outage_lines(v));
   out.list("objectives", judge::objective_lines(v));
-  out.list("coverage (rules " + std::to_string(v.rules) + ")", judge::coverage_lines(v));
+  out.list("coverage (rules " + std::to_string(judge::kCurrentRules) + ")",
+           judge::coverage_lines(v));
 }
 
 // Of the first operation that went wrong, if there is one.

@@ -136,6 +136,8 @@ class ChainCheck {
       changed_today_.push_back(about(link.segment, bundle->verdict_today));
     if (!bundle->against_earlier.empty() && link.result == "pass")
       against_pass_.push_back(about(link.segment, "it contradicts an earlier segment"));
+    if (bundle->is_unconfirmed)
+      against_pass_.push_back(about(link.segment, "today's rules do not confirm its pass"));
     if (!bundle->complete)
       unchecked_.push_back(about(link.segment, "verify " + file.string() + " for the details"));
   }

@@ -19,6 +19,7 @@ struct BundleFacts {
   bool complete = true;  // false: only a part could be checked
   std::string verdict_today;
   std::string against_earlier = {};  // a violation that only the earlier segments reveal
+  bool is_unconfirmed = false;       // see judge::is_unconfirmed_pass()
 };
 
 struct ChainRequest {

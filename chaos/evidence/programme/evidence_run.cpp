@@ -128,10 +128,8 @@ RunMark mark_of(const fs::path& run_dir, const std::string& journal_text) {
   return out;
 }
 
-// The figures of all runs are measured alike, under today's rules. `judged` has the worse verdict.
-EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
-                     const judge::JudgedRun& today) {
-  judge::Details details = today.details();
+EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged) {
+  judge::Details details = judged.details();
   EvidenceRun out;
   const std::string journal = record_text(fs::path(run_dir) / "journal.json");
   out.marks = {mark_of(run_dir, journal)};
@@ -142,21 +140,21 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   out.machine = machine_of(parse_shallow<json>(environment));
   out.tested = tested_of(environment);
   out.controls = control_statements(judged.verdict, *judged.records);
-  out.setup = setup_of(today.records->experiment.text);
-  out.settings = system_settings(today.records->experiment.text);
-  out.title = today.records->experiment.title;
-  out.plan = plan_of(today.records->experiment);
+  out.setup = setup_of(judged.records->experiment.text);
+  out.settings = system_settings(judged.records->experiment.text);
+  out.title = judged.records->experiment.title;
+  out.plan = plan_of(judged.records->experiment);
   out.payment_ms = std::move(details.latencies);
   out.prompt = std::move(details.prompt);
-  out.recoveries = judge::recoveries_from_outages(*today.records);
+  out.recoveries = judge::recoveries_from_outages(*judged.records);
   out.outages = std::move(details.outages);
-  out.expects_duplicate = today.records->experiment.expect == experiment::Expectation::Duplicate;
+  out.expects_duplicate = judged.records->experiment.expect == experiment::Expectation::Duplicate;
   std::set<std::uint64_t>& proven_rules = out.proven_rules.emplace();
   std::set<std::string> taken_down;  // a tap can lose a message and also be partitioned
-  for (const judge::FaultRecord& fault : today.records->faults) {
+  for (const judge::FaultRecord& fault : judged.records->faults) {
     if (fault.fired && !judge::takes_nothing_down(fault)) taken_down.insert(fault.role);
   }
-  for (const judge::FaultRecord& fault : today.records->faults) {
+  for (const judge::FaultRecord& fault : judged.records->faults) {
     if (fault.counts()) proven_rules.insert(fault.rule);
     if (!judge::takes_nothing_down(fault)) continue;  // nothing was down, so nothing recovered
     if (!taken_down.contains(fault.role)) out.outages.erase(fault.role);
@@ -172,8 +170,7 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
 }
 
 EvidenceRun measured_bundle(const UnpackedRecords& bundle, const Derived& run) {
-  const bool worse_today = judge::is_worse(run.today->verdict.verdict, run.verdict.verdict);
-  return measured(bundle.path().string(), worse_today ? *run.today : *run.stated, *run.today);
+  return measured(bundle.path().string(), *run.judged);
 }
 
 void pass_on_log(const UnpackedRecords& run, const OnAuditLog& on_log) {
@@ -353,10 +350,7 @@ Result<EvidenceRun> read_run_folder(const std::string& path) {
   const std::string folder = fs::path(path).lexically_normal().string();
   const Result<judge::JudgedRun> judged = judge::judge_folder_again(folder);
   if (!judged) return judged.error();
-  const Result<judge::JudgedRun> today =
-      judged->verdict.rules == judge::kCurrentRules ? judged : judge::judge_folder_records(folder);
-  if (!today) return today.error();
-  Result<EvidenceRun> out = measured(folder, *judged, *today);
+  Result<EvidenceRun> out = measured(folder, *judged);
   // Without the cluster's signature of them, records show nothing.
   judge::require_signature(folder, out->verdict);
   out->source = path;

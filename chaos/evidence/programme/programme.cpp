@@ -21,6 +21,8 @@ namespace {
 
 using judge::seconds_text;
 
+constexpr judge::RulesVersion kRulesWithSoftware = 4;  // earlier runs recorded no hashes of parts
+
 // With both results, where the run's own rules and today's give different ones.
 std::string headline_with_rules(const judge::Verdict& verdict) {
   const std::vector<std::string> lines = judge::other_result_lines(verdict);
@@ -451,7 +453,7 @@ class Maker {
     if (found.verdict.verdict != judge::VerdictKind::Fail || shows_new_build(found, retest)) return;
     if (!entry.fix.empty())
       out_.limits.push_back("no record shows the fix of " + entry.id + ": " + entry.fix);
-    else if (found.verdict.rules < judge::kClaimRules && !identifies_software(found))
+    else if (found.verdict.stated_rules() < kRulesWithSoftware && !identifies_software(found))
       out_.limits.push_back(entry.found_in +
                             " does not identify its software, so no record shows "
                             "a fix of " +

@@ -101,10 +101,10 @@ function stories(data) {
 
 // Of a run that an earlier release judged, where today's rules give another result.
 function otherRules(data) {
-  const [both, ...reasons] = data.under_other_rules;
+  const [both] = data.under_other_rules;
   if (both === undefined) return "";
   return `<div class="verdict ${tone("inconclusive")}"><p><b>The rules have changed: ${
-      escape(both)}.</b></p>${list(reasons)}</div>`;
+      escape(both)}.</b></p></div>`;
 }
 
 // The same markup as chaos/base/html/page.cpp.

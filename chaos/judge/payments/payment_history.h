@@ -72,8 +72,8 @@ struct PaymentProgress {
   scratch::Index<scratch::Text, std::int64_t> done_us;  // by key: where its latency ends
   scratch::Set<scratch::Text> paid;  // keys known to be done, with or without a time
 };
-// When the clients stopped watching; nothing under rules that leave unanswered requests out.
-[[nodiscard]] std::optional<std::int64_t> unanswered_until(const PaymentHistory& history);
+// When the clients stopped watching.
+[[nodiscard]] std::int64_t unanswered_until(const PaymentHistory& history);
 // Each payment from its intended start. One that is neither done nor refused is unanswered.
 [[nodiscard]] std::vector<Wait> payment_waits(const PaymentHistory& history,
                                               const PaymentProgress& progress);

@@ -83,8 +83,7 @@ std::vector<FirstInvoke> first_invokes(const PaymentHistory& history) {
   return out;
 }
 
-std::optional<std::int64_t> unanswered_until(const PaymentHistory& history) {
-  if (history.rules == kFirstRules) return std::nullopt;
+std::int64_t unanswered_until(const PaymentHistory& history) {
   std::int64_t end_us = phases_of(history.log()).settle.value_or(0);
   for (const RecordedOperation& op : history.operations) end_us = std::max(end_us, op.answered_us);
   return end_us;
@@ -101,8 +100,8 @@ std::vector<Wait> payment_waits(const PaymentHistory& history, const PaymentProg
   for (const auto& [key, intended_us, invoked_us] : first_invokes(history)) {
     if (const auto done = progress.done_us.find(key); done != progress.done_us.end())
       out.push_back({intended_us, done->second, false});
-    else if (end_us && !refused.contains(key) && !progress.paid.contains(key))
-      out.push_back({intended_us, std::max(intended_us, *end_us), true});
+    else if (!refused.contains(key) && !progress.paid.contains(key))
+      out.push_back({intended_us, std::max(intended_us, end_us), true});
   }
   return out;
 }

@@ -45,8 +45,6 @@ void read_customers(const std::string& run_dir, SystemHistory& history) {
                              read_customer_line(fields, record, *records);
                            });
   judge::Source& source = history.sources.back();
-  if (std::min(history.recorded_under, history.rules) < judge::kClaimRules)
-    return judge::note_defect(source, 0, "these rules do not check balances");
   for (const judge::RecordedKey& key : history.keys) {
     if (source.complete() && !records->openings.contains(key.account.str()))
       return judge::note_defect(source, 0, "no opening balance for order " + key.key.str());

@@ -46,25 +46,9 @@ std::vector<judge::Wait> order_waits(const Payments& payments) {
   return out;
 }
 
-// Before `kMetricRules`, the acceptance of any order ended an outage.
-std::vector<judge::ServiceOutage> former_outages(const Payments& payments) {
-  std::vector<judge::Interval> waiting;
-  for (const judge::Wait& wait : order_waits(payments))
-    waiting.push_back({wait.start_us, wait.end_us});
-  std::vector<std::int64_t> accepted_us;
-  for (const Attempt& attempt : payments.attempts) {
-    if (attempt.outcome == AttemptOutcome::Accepted) accepted_us.push_back(attempt.ended_us);
-  }
-  std::vector<judge::ServiceOutage> out;
-  for (const judge::Interval& stall : judge::stalls_between(waiting, accepted_us))
-    out.push_back({stall});
-  return out;
-}
-
 void describe_outages(const SystemHistory& history, const Payments& payments,
                       judge::Assessment& out) {
-  const std::vector<judge::ServiceOutage> outages =
-      history.rules < judge::kMetricRules ? former_outages(payments) : order_outages(payments);
+  const std::vector<judge::ServiceOutage> outages = order_outages(payments);
   const judge::FirstSuccess first_acceptance = first_acceptances(payments);
   std::set<std::string> unproven;
   for (const judge::FaultRecord& fault : history.faults) {
@@ -80,14 +64,14 @@ void describe_outages(const SystemHistory& history, const Payments& payments,
   }
   if (unproven.empty()) return;
   const std::vector<std::string> parts(unproven.begin(), unproven.end());
-  out.state_former_limit(
-      judge::Claim::waived("readiness-proven", "system.parts.*.ready",
-                           judge::Finding("readiness-unproven", {{"parts", parts}})));
+  out.state(judge::Claim::waived("readiness-proven", "system.parts.*.ready",
+                                 judge::Finding("readiness-unproven", {{"parts", parts}})));
 }
 
 // Older releases held no blocks, whatever the default of the file's reader is today.
 std::uint32_t hold_blocks_s(const SystemHistory& history) {
-  return history.recorded_under == judge::kFirstRules ? 0 : history.plan().chain.hold_blocks_s;
+  return history.folder_version == judge::FolderVersion::First ? 0
+                                                               : history.plan().chain.hold_blocks_s;
 }
 
 // It cuts its holds and its watch short, and has a doubt of its own for that.
@@ -166,9 +150,9 @@ void weigh_watch(const SystemHistory& history, const Payments& payments,
 // With `hold_blocks_s` above 0, a hold that is missing is a doubt of weigh_holds().
 void claim_holds(const SystemHistory& history, judge::Assessment& out) {
   if (out.verdict.faults_fired == 0 || !history.payments.chain.holds.empty()) return;
-  if (history.rules >= judge::kClaimRules && hold_blocks_s(history) > 0) return;
-  out.state_former_limit(judge::Claim::waived("blocks-held", "system.chain.hold_blocks_s",
-                                              judge::Finding("blocks-not-held")));
+  if (hold_blocks_s(history) > 0) return;
+  out.state(judge::Claim::waived("blocks-held", "system.chain.hold_blocks_s",
+                                 judge::Finding("blocks-not-held")));
 }
 
 // The first releases did not record who sent a message. Among several parts it may be a replica.
@@ -176,11 +160,11 @@ void claim_senders(const SystemHistory& history, judge::Assessment& out) {
   const bool at_message = std::ranges::any_of(history.faults, [](const judge::FaultRecord& fault) {
     return fault.fired && fault.has_hit && !judge::hits_message(fault);
   });
-  if (!at_message || history.recorded_under != judge::kFirstRules) return;
+  if (!at_message || history.folder_version != judge::FolderVersion::First) return;
   const judge::Finding unknown("sender-not-recorded");
-  out.state_former_limit(history.experiment.system->parts.size() > 1
-                             ? judge::Claim::open("sender-known", unknown)
-                             : judge::Claim::waived("sender-known", "system.parts", unknown));
+  out.state(history.experiment.system->parts.size() > 1
+                ? judge::Claim::open("sender-known", unknown)
+                : judge::Claim::waived("sender-known", "system.parts", unknown));
 }
 
 }  // namespace
@@ -202,8 +186,8 @@ void describe_coverage(const SystemHistory& history, judge::Assessment& out) {
                     hold_blocks_s(history),
                     true};
   if (!plan.payment.status)
-    out.state_former_limit(judge::Claim::waived("open-orders-observed", "system.payment.status",
-                                                judge::Finding("retries-not-observed")));
+    out.state(judge::Claim::waived("open-orders-observed", "system.payment.status",
+                                   judge::Finding("retries-not-observed")));
   claim_holds(history, out);
   claim_senders(history, out);
   describe_outages(history, payments, out);
@@ -212,7 +196,7 @@ void describe_coverage(const SystemHistory& history, judge::Assessment& out) {
 std::vector<judge::Finding> coverage_doubts(const SystemHistory& history) {
   const Payments& payments = history.payments;
   std::vector<judge::Finding> doubts;
-  if (history.rules == judge::kFirstRules || !payments.defects.empty()) return doubts;
+  if (!payments.defects.empty()) return doubts;
   doubts = judge::point_doubts(history);
   weigh_holds(history, payments, doubts);
   weigh_watch(history, payments, doubts);

@@ -76,7 +76,7 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
           out.chain.blocks.push_back(from_hex(fields.read<BlockLine>().hex).value_or(Bytes{}));
         } else if (record == UnminedLine::kKind) {
           out.chain.unmined.emplace_back(fields.read<UnminedLine>().txid);
-        } else if (record == HoldLine::kKind && history.recorded_under > judge::kFirstRules) {
+        } else if (record == HoldLine::kKind) {
           read_hold(fields, out.chain.holds);
         } else if (record == ChainPointLine::kTip) {
           ++tips;
@@ -171,7 +171,7 @@ void read_node_fact(judge::Fields& fields, const std::string& record, const Reco
 }
 
 void read_node_facts(const std::string& run_dir, SystemHistory& history, Payments& out) {
-  if (history.recorded_under < judge::kClaimRules &&
+  if (history.folder_version < judge::FolderVersion::WithNodeFacts && !out.chain.listing &&
       !files::record_exists(run_dir + "/" + kPaymentsRecord.path))
     return;
   NodeFacts& node = out.node.emplace();
@@ -241,9 +241,7 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
     out.defects.insert(out.defects.end(), source.defects.begin(), source.defects.end());
   }
   if (!out.chain.listing || !out.defects.empty()) return;
-  if (std::min(history.recorded_under, history.rules) < judge::kClaimRules)
-    out.defects.emplace_back("chain-driver-too-new");
-  else if (const std::optional<judge::Finding> defect = listing_defect(out))
+  if (const std::optional<judge::Finding> defect = listing_defect(out))
     out.defects.push_back(*defect);
 }
 
@@ -276,9 +274,7 @@ judge::PaymentProgress service_progress(const SystemHistory& history) {
     const AttemptOutcome outcome = outcome_of(op, history.plan().payment);
     const bool accepted = outcome == AttemptOutcome::Accepted,
                refused = outcome == AttemptOutcome::Refused;
-    // A 2xx may carry an error, which the first rules did not see.
-    return judge::RecordedReply{history.rules == judge::kFirstRules ? op.ok() : accepted, refused,
-                                !accepted && !refused, "promised"};
+    return judge::RecordedReply{accepted, refused, !accepted && !refused, "promised"};
   };
   for (const judge::RecordedOperation& op : history.operations) {
     if (op.get() || outcome_of(op, history.plan().payment) != AttemptOutcome::Accepted) continue;

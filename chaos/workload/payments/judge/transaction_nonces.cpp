@@ -218,8 +218,8 @@ judge::InvariantResult transaction_nonces(const SystemHistory& history,
     }
   }
   if (unread > 0)
-    assessed.state_former_limit(judge::Claim::open(
-        "broadcasts-read", judge::Finding("transactions-unread", {{"count", unread}})));
+    assessed.state(judge::Claim::open("broadcasts-read",
+                                      judge::Finding("transactions-unread", {{"count", unread}})));
   if (nonces.schnorr() > 0)
     out.not_exercised({"schnorr-nonces-not-observable"}, "system.payment");
   else if (nonces.of_service() < 2)

@@ -212,7 +212,6 @@ std::span<const judge::Wording> system_wording() {
       {"chain-driver-unidentified", "a file that the chain driver runs has no hash",
        "Start the driver as a program or a script whose file can be read, and do not change that "
        "file during the run."},
-      {"chain-driver-too-new", "these records or rules are older than chain drivers"},
       {"transaction-listed-twice", "the chain driver lists transaction {txid} twice",
        "Fix the chain driver."},
       {"order-balance-differs",

@@ -174,8 +174,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
   const std::int64_t least_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
   std::set<std::string> unshown(quorum.parts.begin(), quorum.parts.end()), awaited;
   const bool has_other_runs =
-      history.experiment.sequence &&
-      (!judged.has_claims() || record::is_explored(history.experiment.tags));
+      history.experiment.sequence && record::is_explored(history.experiment.tags);
   for (const judge::FaultRecord& fault : history.faults) {
     const std::string part = history.part_of(fault.victim);
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
@@ -187,8 +186,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
     // shows failover with a pause, which may be in another of its runs.
     if (fault.seen.texts.contains("container_id")) {
       const auto down = fault.seen.numbers.find(record::kSeenDownUntilUs);
-      if (judged.has_claims() && down != fault.seen.numbers.end() &&
-          signed_us < std::min(down->second, to_us))
+      if (down != fault.seen.numbers.end() && signed_us < std::min(down->second, to_us))
         unshown.erase(part);
       const auto waited = [&](const judge::Interval& one) {
         return signing_waited(history, {std::max(one.from, fault.sent_us), std::min(one.to, to_us)},

@@ -104,7 +104,7 @@ class FormCheck {
 }  // namespace
 
 void check_signature_form(const SigningJudgement& judged) {
-  if (judged.has_claims()) FormCheck(judged).check();
+  FormCheck(judged).check();
 }
 
 }  // namespace roulette::chaos::workload::signing

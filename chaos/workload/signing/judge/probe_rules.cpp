@@ -193,7 +193,6 @@ void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
       fired_probes(history, "member-rejoins"), evidence_us, idle_us,
       [](const ProbeRun&) { return judge::Finding("no-returned-member-needed"); }, findings);
   if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"}, "faults");
-  if (!judged.has_claims()) report_unproven_returns(judged);  // in the order of stored verdicts
 }
 
 void report_unproven_returns(const SigningJudgement& judged) {

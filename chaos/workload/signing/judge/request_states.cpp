@@ -42,11 +42,6 @@ std::string states_in_words(const SigningHistory& history, DigestCounts counts) 
   return out + "; " + std::to_string(history.skipped_us.size()) + " more NEVER SENT";
 }
 
-std::string older_states_in_words(std::uint64_t with_signature, std::uint64_t without) {
-  return std::to_string(with_signature) + " signed and verified" +
-         (without > 0 ? ", " + std::to_string(without) + " not signed" : "");
-}
-
 // Where nothing was ever signed, that is what to look at first.
 judge::Finding nothing_signed(const SigningHistory& history) {
   std::vector<const judge::ClientRequest*> requests;
@@ -73,8 +68,7 @@ void count_digests(const SigningJudgement& judged) {
   verdict.load_acknowledged = verdict.load_settled;
   const std::uint64_t left = verdict.load_requested - verdict.load_settled;
   judged.out.outcome = counted(verdict.load_requested, "signing request") + ": " +
-                       (judged.has_claims() ? states_in_words(judged.history, counts)
-                                            : older_states_in_words(verdict.load_settled, left));
+                       states_in_words(judged.history, counts);
   if (left > 0)
     judged.note(
         "quorum-continuity",
@@ -85,7 +79,6 @@ void count_digests(const SigningJudgement& judged) {
 
 // A request that the first fault met while it was young shows nothing.
 std::optional<judge::Finding> never_worked(const SigningHistory& history) {
-  if (history.rules < judge::kClaimRules) return std::nullopt;
   const std::int64_t fault_us = first_fault_us(history);
   std::vector<const judge::ClientRequest*> failed;
   for (const Digest* digest : history.first_sent_in({0, fault_us})) {

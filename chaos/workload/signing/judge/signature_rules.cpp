@@ -208,9 +208,9 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     findings.checked();
   }
   check_earlier_nonces(judged, findings);
-  if (shared != nullptr && judged.has_claims() && !findings.failed())
+  if (shared != nullptr && !findings.failed())
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
-  if (cosigned && judged.has_claims() && !findings.failed()) findings.inconclusive(*cosigned);
+  if (cosigned && !findings.failed()) findings.inconclusive(*cosigned);
   check_members_listed(judged);
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));

@@ -60,7 +60,6 @@ std::vector<std::string> required_invariants(const experiment::Experiment& exper
 void apply_rules(SigningJudgement& judged) {
   const SigningHistory& history = judged.history;
   judge::Verdict& verdict = judged.out.verdict;
-  const std::vector<std::string> required = required_invariants(history.experiment);
   std::vector<std::string> harms;
   for (const Rule& rule : kRules) {
     judge::Findings findings(history, rule.id);
@@ -68,8 +67,6 @@ void apply_rules(SigningJudgement& judged) {
     judge::InvariantResult& result = verdict.invariants.emplace_back(findings.result());
     if (rule.find_earliest != nullptr) rule.find_earliest(history, result);
     if (result.status == judge::InvariantStatus::Fail) harms.emplace_back(rule.harm);
-    if (std::ranges::count(required, rule.id) == 0)
-      judge::doubt_if_inconclusive(result, judged.out);
   }
   if (!harms.empty()) verdict.harm = "The signer " + joined(harms, "; it ");
 }
@@ -88,7 +85,7 @@ void check_returns_watched(const SigningJudgement& judged) {
     const judge::Finding unwatched("return-not-watched",
                                    {{"part", fault.victim}, {"fault", fault.fault_id}});
     // The run asks for as long as a signature is possible.
-    if (judged.has_claims() && !able.empty() && able.back().to > *fault.ready_us)
+    if (!able.empty() && able.back().to > *fault.ready_us)
       return judged.out.state(judge::Claim::open(kClaim, unwatched));
     return judged.waive(kClaim, "workload.duration_s", unwatched);
   }
@@ -108,17 +105,14 @@ void leave_open(const SigningHistory& history, const judge::Source& damaged,
 void check_signing(const SigningHistory& history, judge::Assessment& out) {
   judge::Verdict& verdict = out.verdict;
   verdict.coverage.points_observed = judge::observed_points(history);
-  out.recovery_measured = history.rules < judge::kMetricRules;
   const auto damaged = std::ranges::find(history.sources, false, &judge::Source::complete);
   if (damaged != history.sources.end()) return leave_open(history, *damaged, out);
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
   count_digests(judged);
   apply_rules(judged);
   check_signature_form(judged);
-  if (judged.has_claims()) {
-    check_service_recovers(judged);
-    report_unproven_returns(judged);
-  }
+  check_service_recovers(judged);
+  report_unproven_returns(judged);
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
   judge::doubt_untested_faults(history, signed_from, out);
   check_latency_objective(judged);
@@ -151,7 +145,7 @@ judge::CheckerList signing_checkers(const experiment::Experiment& experiment) {
   judge::prove_client_faults(list, history->requests);
   judge::involve_parts_by(list, history->requests);
   list.required = required_invariants(experiment);
-  list.format = {.floor_code = "floor-signed"};
+  list.floor_code = "floor-signed";
   list.labels = signing_labels(*experiment.system);
   return list;
 }

@@ -57,7 +57,7 @@ std::optional<std::int64_t> works_again_us(const SigningJudgement& judged,
 void measure_each_fault(const SigningJudgement& judged) {
   judge::Verdict& verdict = judged.out.verdict;
   std::map<std::string, std::map<std::uint64_t, double>> outages;  // by signal, then by fault
-  std::map<std::string, std::vector<double>> by_signal, by_part;
+  std::map<std::string, std::vector<double>> by_signal;
   for (const judge::FaultRecord& fault : judged.history.faults) {
     if (!fault.fired) continue;
     const auto since = [&](const std::optional<std::int64_t>& t_us) {
@@ -77,15 +77,12 @@ void measure_each_fault(const SigningJudgement& judged) {
     longest = std::max(longest, in_ms(outage_us));
     if (!works_us || !takes_part_down(fault)) continue;
     by_signal[fault.signal].push_back(in_ms(*works_us - fault.sent_us));
-    by_part[fault.victim].push_back(by_signal[fault.signal].back());
   }
   for (const auto& [signal, by_fault] : outages) {
     std::vector<double> values;
     for (const auto& [id, ms] : by_fault) values.push_back(ms);
     verdict.by_signal[signal] = {judge::quantiles(values), judge::quantiles(by_signal[signal])};
   }
-  if (!judged.out.recovery_measured) return;
-  for (const auto& [part, values] : by_part) verdict.recovery_ms[part] = judge::quantiles(values);
 }
 
 std::vector<judge::Wait> waits_outside_threshold_probes(const SigningHistory& history) {
@@ -133,7 +130,7 @@ void check_turns_sent(const SigningJudgement& judged) {
     const auto later = judge::ending_from(faults, due_us - history.outage_limit_us());
     return later.empty() || later.front().from > due_us + kSkippedAfterUs;
   };
-  if (judged.has_claims() && std::ranges::any_of(history.skipped_us, met_no_fault))
+  if (std::ranges::any_of(history.skipped_us, met_no_fault))
     return judged.out.state(judge::Claim::open(kLoadClaim, skipped));
   judged.note(kLoadClaim, skipped);
 }

@@ -42,13 +42,11 @@ struct SigningJudgement {
       {};  // when its victim was needed, and signed
 
   void violated(judge::Findings& findings, SigningViolation incident);
-  [[nodiscard]] bool has_claims() const { return history.rules >= judge::kClaimRules; }
-  // For the findings that older rules printed as limits. A new one goes to `out.state()`.
   void waive(const char* claim, const char* key, judge::Finding untested) const {
-    out.state_former_limit(judge::Claim::waived(claim, key, std::move(untested)));
+    out.state(judge::Claim::waived(claim, key, std::move(untested)));
   }
   void note(const char* claim, judge::Finding figure) const {
-    out.state_former_limit(judge::Claim::noted(claim, std::move(figure)));
+    out.state(judge::Claim::noted(claim, std::move(figure)));
   }
 };
 

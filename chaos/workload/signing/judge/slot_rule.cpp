@@ -32,8 +32,7 @@ bool refused_after_kill(const SigningHistory& history, const Digest& signed_firs
                         const SignRequest& refusal) {
   return std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
     const std::int64_t gone_us = fault.reaped_us.value_or(judge::kForever);
-    const std::int64_t from_us =
-        history.rules < judge::kClaimRules ? gone_us : fault.ready_us.value_or(gone_us);
+    const std::int64_t from_us = fault.ready_us.value_or(gone_us);
     return kills_member(history, fault) && signed_first.sent_us <= fault.sent_us &&
            refusal.answered_us >= from_us;
   });
@@ -288,8 +287,7 @@ judge::Finding slot_signed_twice(const SigningHistory& history, std::int64_t slo
 }
 
 bool follows_signed_slot(const SigningHistory& history) {
-  return history.rules >= judge::kClaimRules && history.series.compared > 0 &&
-         !history.requests.empty() &&
+  return history.series.compared > 0 && !history.requests.empty() &&
          history.digests[history.requests.front().digest].purpose == "conflict";
 }
 
@@ -315,8 +313,8 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
   if (const auto doubt = earlier_slot_doubt(history)) findings.inconclusive(*doubt);
-  if (judged.has_claims()) check_takeovers(history, findings);
-  if (const std::uint64_t shown = judged.has_claims() ? check_restarts(history, findings) : 0)
+  check_takeovers(history, findings);
+  if (const std::uint64_t shown = check_restarts(history, findings))
     judged.out.state(judge::Claim::shown(kSlotMemoryClaim, shown));
   else if (killed && history.plan().quorum.parts.size() > 1)
     judged.waive(kSlotMemoryClaim, "faults", judge::Finding("slot-memory-shared"));

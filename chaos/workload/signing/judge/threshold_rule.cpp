@@ -2,7 +2,7 @@
 //
 // Invariant: a request without a signature proves something only with its controls. It reached a
 // running member, that member came to the end of its attempt, and the same URL signed before and
-// after. Rules before `kClaimRules` asked for none of these.
+// after.
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -122,8 +122,7 @@ class ThresholdCheck {
     if (evidence_us_.empty()) return leave_untested();
     judged_.note("threshold-enforced",
                  judge::Finding("threshold-watched", {{"watched_ms", longest_us_ / 1000}}));
-    if (findings_.failed()) return;
-    judged_.has_claims() ? state_coverage() : state_older_limits(probes);
+    if (!findings_.failed()) state_coverage();
   }
 
  private:
@@ -135,8 +134,7 @@ class ThresholdCheck {
 
   void take_shortage(const Shortage& shortage) {
     const Stretch& stretch = shortage.stretch;
-    if (judged_.has_claims() && !can_be_asked(shortage.running))
-      idle_us_.push_back(stretch.time.from);
+    if (!can_be_asked(shortage.running)) idle_us_.push_back(stretch.time.from);
     // Without a part that is not a member, such as a relay, that may be the reason.
     const bool could_sign = stretch.others_down.empty() && !shortage.running.empty();
     for (const Digest* digest : history_.first_sent_in(stretch.time)) {
@@ -148,7 +146,6 @@ class ThresholdCheck {
       findings_.checked();
       evidence_us_.push_back(digest->sent_us);
       longest_us_ = std::max(longest_us_, shortage.until_us - digest->sent_us);
-      left_up_.insert(shortage.running.begin(), shortage.running.end());
     }
   }
 
@@ -181,15 +178,14 @@ class ThresholdCheck {
     const bool has_ended = request.answered_us < shortage.until_us;
     const bool names_member = has_ended && has_member_error(request);
     // A member that is busy with earlier requests has made no attempt at this one.
-    const bool was_busy = judged_.has_claims() && request.status == kTooManyRequests;
+    const bool was_busy = request.status == kTooManyRequests;
     const bool declined = names_member || (has_ended && !was_busy && is_own_answer(request));
     if (const std::int64_t waited_us = waited.to - waited.from;
         !declined && waited_us < enough_us_) {
       if (was_busy) return Reach::StillWaiting;
       const bool is_slow = enough_us_ != judge::kForever && waited_us > history_.outage_limit_us();
-      return judged_.has_claims() && is_slow ? Reach::SlowSigner : Reach::Nobody;
+      return is_slow ? Reach::SlowSigner : Reach::Nobody;
     }
-    if (!judged_.has_claims()) return Reach::Evidence;
     if (!names_member && !direct_.contains(request.coordinator.str())) return Reach::UnknownServer;
     // A member may sign alone only when it has given up on its peers.
     const ToolTime& tool = judged_.tool_time;
@@ -220,8 +216,6 @@ class ThresholdCheck {
       tested.insert(known->second.begin(), known->second.end());
     else if (shortage.running.size() == 1)
       tested.insert(shortage.running.front());
-    if (history_.endpoint_members.contains(request.coordinator.str()))
-      at_member_us_.push_back(history_.digests[request.digest].sent_us);
   }
 
   [[nodiscard]] judge::Finding why_no_evidence(const ProbeRun& probe) const {
@@ -239,7 +233,7 @@ class ThresholdCheck {
 
   void leave_untested() {
     findings_.not_exercised({"never-below-threshold"}, "faults");
-    if (judged_.has_claims() && history_.plan().quorum.threshold > 1) add_to_headline();
+    if (history_.plan().quorum.threshold > 1) add_to_headline();
   }
 
   void add_to_headline() {
@@ -263,18 +257,6 @@ class ThresholdCheck {
     add_to_headline();
   }
 
-  void state_older_limits(const std::vector<ProbeRun>& probes) const {
-    if (const MemberNames members = members_without(left_up_); !members.empty())
-      judged_.waive(kEveryMemberClaim, "faults",
-                    judge::Finding("threshold-members-untested", {{"members", members}}));
-    const auto asked_member = [this](const ProbeRun& probe) {
-      return any_in(probe, at_member_us_);
-    };
-    if (at_member_us_.empty() || !std::ranges::all_of(probes, asked_member))
-      judged_.waive("threshold-at-a-member", "system.signing.request.urls",
-                    judge::Finding("threshold-endpoint-unknown"));
-  }
-
   SigningJudgement& judged_;
   const SigningHistory& history_;
   judge::Findings& findings_;
@@ -286,9 +268,6 @@ class ThresholdCheck {
   std::map<std::int64_t, Reach> reaches_;  // the furthest, by the start of a stretch
   std::set<std::string> with_dead_peers_, with_silent_peers_;  // the members that declined
   std::int64_t longest_us_ = 0;
-  // For state_older_limits().
-  std::set<std::string> left_up_;
-  std::vector<std::int64_t> at_member_us_;
 };
 
 }  // namespace

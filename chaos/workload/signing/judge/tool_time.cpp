@@ -42,14 +42,12 @@ std::vector<judge::Interval> times_kept_down(const SigningHistory& history,
 
 ToolTime::ToolTime(const SigningHistory& history, const std::vector<Stretch>& timeline)
     : events_(history.events),
-      applies_(history.rules >= judge::kClaimRules),
       delays_(history.events),
       faults_(fault_times(history)),
       kept_down_(times_kept_down(history, timeline)) {}
 
 // A hold during a fault is that fault: a delayed message, or a pause at a system call.
 std::int64_t ToolTime::held_us(const judge::Interval& time) const {
-  if (!applies_) return 0;
   std::vector<judge::Interval> faults = pieces_within(faults_, time);
   faults.push_back({time.to, time.to});
   std::int64_t out = 0, from_us = time.from;
@@ -68,13 +66,11 @@ std::int64_t ToolTime::counted_us(const judge::Interval& time) const {
 
 std::int64_t ToolTime::latency_us(const judge::Interval& time) const {
   std::int64_t out = time.to - time.from - held_us(time);
-  if (!applies_) return out;
   for (const judge::Interval& piece : pieces_within(kept_down_, time)) out -= piece.to - piece.from;
   return out;
 }
 
 std::int64_t ToolTime::doubtful_us(const judge::Interval& time) const {
-  if (!applies_) return 0;
   return delays_.stalled_us(time) + delays_.held_us(kHeldRequests, time) +
          delays_.held_us(kHeldForGap, time);
 }

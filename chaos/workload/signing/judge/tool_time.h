@@ -1,7 +1,7 @@
 // How much of a span of time was the tool's doing, and not the signer's.
 //
 // Invariant: time that the run took on purpose is left out of a deadline. Time that it may have
-// taken only puts a missed deadline in doubt. Rules before `kClaimRules` know neither.
+// taken only puts a missed deadline in doubt.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,6 @@ class ToolTime {
   [[nodiscard]] std::int64_t held_us(const judge::Interval& time) const;
 
   const judge::Events& events_;
-  bool applies_;
   judge::OwnDelays delays_;
   std::vector<judge::Interval> faults_, kept_down_;  // each in order, and without overlaps
 };
