@@ -198,11 +198,14 @@ void print_exploration(const evidence::ExplorationVerification& found) {
     std::cout << "strength: " << judge::strength_sentence(found.strength, found.operation)
               << explore::skipped_words(found.skipped)
               << explore::untested_words(*found.exploration) << "\n";
-  std::cout << "verdict, derived again from the records: " << judge::verdict_name(found.verdict())
-            << "\n";
-  if (found.verdict_today() != found.verdict())
-    std::cout << "under today's rules " << judge::kCurrentRules << ": "
-              << judge::verdict_name(found.verdict_today()) << " (the worse result counts)\n";
+  const judge::VerdictKind stated = explore::verdict_of(*found.exploration);
+  const std::string older = std::string("verdict, stated and signed by an earlier release: ") +
+                            judge::verdict_name(stated) + "\n";
+  const bool stated_is_worse = judge::is_worse(stated, found.verdict_today());
+  std::cout << (found.is_older && stated_is_worse ? older : "")
+            << "verdict, derived again from the records: "
+            << judge::verdict_name(found.verdict_today()) << "\n"
+            << (found.is_older && !stated_is_worse ? older : "");
   for (const std::string& why : found.caveats.against_pass)
     std::cout << "PASS NOT CONFIRMED: explore.json says pass, but " << why << "\n";
   print_left_out(found.caveats.left_out);
@@ -227,7 +230,8 @@ Result<int> verify_exploration(const VerifyOptions& options,
       out["exploration"]["against_pass"] = found->caveats.against_pass;
       out["exploration"]["left_out"] = found->caveats.left_out;
       out["exploration"]["skipped"] = found->skipped;
-      out["verdict"] = judge::verdict_name(found->verdict());
+      out["verdict"] = judge::verdict_name(
+          found->is_older ? explore::verdict_of(*found->exploration) : found->verdict());
       out["verdict_under_current_rules"] = judge::verdict_name(found->verdict_today());
       out["strength"] = json::parse(judge::strength_json(found->strength, found->operation));
     }

@@ -23,29 +23,6 @@ using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";
 
-// Version 2 of explore.json had these by default. Any other kind is newer, or had to be requested.
-constexpr std::array<std::string_view, 21> kKindsOfVersion2{"SIGKILL",
-                                                            "SIGSTOP",
-                                                            "power-loss",
-                                                            "rolled-back",
-                                                            "lose-request",
-                                                            "lose-answer",
-                                                            "delay",
-                                                            "partition",
-                                                            "inbound-partition",
-                                                            "black-hole",
-                                                            "connection-reset",
-                                                            "evict-pod",
-                                                            "delete-pod",
-                                                            "duplicate",
-                                                            "late-retry",
-                                                            "hold-blocks",
-                                                            "evict",
-                                                            "reorganise",
-                                                            "lag",
-                                                            "member-rejoins",
-                                                            "threshold-enforced"};
-
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
 }
@@ -172,23 +149,6 @@ ExploreScope with_unapproved(ExploreScope scope, const Names& kinds) {
   for (const std::string& kind : kinds) {
     if (std::erase(scope.kinds, kind) > 0) scope.unapproved.push_back(kind);
   }
-  return scope;
-}
-
-ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,
-                              std::uint64_t version) {
-  if (version > 2) return scope;
-  std::erase_if(scope.kinds, [&scope](const std::string& kind) {
-    return std::ranges::count(kKindsOfVersion2, std::string_view(kind)) == 0 &&
-           !lists(scope.requested, kind);
-  });
-  // A file with remote parts is newer than version 1, whatever its exploration claims.
-  if (version > 1 || std::ranges::any_of(explored.system->parts, &PartPlan::is_remote))
-    return scope;
-  std::erase_if(scope.kinds, [](const std::string& kind) {
-    const fault::FaultKind* fault = fault::find_fault(kind);
-    return fault != nullptr && fault->network;
-  });
   return scope;
 }
 

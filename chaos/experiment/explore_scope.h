@@ -50,10 +50,6 @@ struct ExploreScope {
 [[nodiscard]] ExploreScope with_unapproved(ExploreScope scope,
                                            const std::vector<std::string>& kinds);
 
-// The scope without the kinds that the planner of this version of explore.json did not know.
-[[nodiscard]] ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,
-                                            std::uint64_t version);
-
 // Removes ExploreTerms::dropped_keys from `system` of the file.
 void drop_unexplored_keys(const Experiment& explored, json& system);
 

@@ -36,9 +36,8 @@ void note_called_part(const experiment::SystemPlan& system, const experiment::Cl
     };
     if (std::ranges::all_of(urls, names_it)) service = part.name;
   }
-  if (parts.size() == 1) out.older_part_of_all_requests = parts.front();
-  if (!uses_socket)
-    out.part_of_all_requests = service.empty() ? out.older_part_of_all_requests : service;
+  if (service.empty() && parts.size() == 1) service = parts.front();
+  if (!uses_socket) out.part_of_all_requests = service;
 }
 
 }  // namespace roulette::chaos::explore

@@ -12,7 +12,7 @@ namespace roulette::chaos::explore {
 // Whether the URL leads to the part's `ready` address, directly or through taps.
 [[nodiscard]] bool leads_to(const experiment::SystemPlan& system, const std::string& url,
                             const experiment::PartPlan& part);
-// Sets `part_of_all_requests` and `older_part_of_all_requests`.
+// Sets `part_of_all_requests`.
 void note_called_part(const experiment::SystemPlan& system, const experiment::ClientPlan& client,
                       WorkloadCells& out);
 

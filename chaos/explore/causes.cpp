@@ -29,10 +29,6 @@ bool does_the_same(const WorkloadCells& workload, const Observation& observation
   });
 }
 
-bool can_be_shared(const Exploration& exploration, const ExplorationFinding& finding) {
-  return exploration.version >= kMeasuredVersion && !finding.repeated_run.empty();
-}
-
 bool is_like_cell_of(const WorkloadCells& workload, const Exploration& exploration,
                      const ExplorationFinding& finding, const Cell& cell) {
   const auto has_one_like_it = [&](const std::vector<std::string>& ids) {
@@ -81,7 +77,7 @@ std::string victim_role(const WorkloadCells& workload, const std::string& name) 
 bool repeats_known_cause(const WorkloadCells& workload, const Exploration& exploration,
                          const Cell& cell) {
   return std::ranges::any_of(exploration.findings, [&](const ExplorationFinding& known) {
-    return can_be_shared(exploration, known) && is_like_cell_of(workload, exploration, known, cell);
+    return !known.repeated_run.empty() && is_like_cell_of(workload, exploration, known, cell);
   });
 }
 
@@ -92,7 +88,7 @@ std::optional<std::size_t> known_cause_of(const WorkloadCells& workload,
   if (cells.empty()) return std::nullopt;  // it would decide no cell, so its run would come again
   for (std::size_t index = 0; index < exploration.findings.size(); ++index) {
     const ExplorationFinding& known = exploration.findings[index];
-    if (!can_be_shared(exploration, known) || known.first_run == finding.first_run ||
+    if (known.repeated_run.empty() || known.first_run == finding.first_run ||
         known.invariant != finding.invariant || known.code != finding.code)
       continue;
     const auto is_alike = [&](std::size_t i) {

@@ -159,8 +159,7 @@ std::string likeness_of(const WorkloadCells& workload, const Cell& cell) {
 bool awaits_substitute(const Exploration& exploration, const Cell& cell) {
   return cell.result.status == record::CellStatus::Unreachable &&
          std::ranges::any_of(exploration.cells, [&](const Cell& other) {
-           return other.result.status == record::CellStatus::NotRun &&
-                  end_alike(cell, other, exploration.version);
+           return other.result.status == record::CellStatus::NotRun && end_alike(cell, other);
          });
 }
 
@@ -256,8 +255,7 @@ CellList survey_batch(const WorkloadCells& workload, const Exploration& explorat
     return run.purpose == Purpose::Survey ? run.verdict == "error"
                                           : run.purpose == Purpose::Cells && run.cells.size() > 1;
   };
-  if (!workload.has_long_holds || exploration.version < kSurveyVersion ||
-      std::ranges::any_of(exploration.runs, is_past_it) ||
+  if (!workload.has_long_holds || std::ranges::any_of(exploration.runs, is_past_it) ||
       std::ranges::count(exploration.runs, Purpose::Survey, &RunEntry::purpose) >= kMostSurveys)
     return {};
   // A slow fault of the workload may have to wait for the end of a hold.

@@ -9,14 +9,6 @@
 #include "chaos/explore/checked_cells.h"
 
 namespace roulette::chaos::explore {
-namespace {
-
-bool is_same_fault(const CellRule& one, const CellRule& other) {
-  return one.kind == other.kind && one.target == other.target && one.trigger == other.trigger &&
-         one.member == other.member && one.during_recovery == other.during_recovery;
-}
-
-}  // namespace
 
 SourcedCells::SourcedCells(const experiment::Experiment& explored,
                            const experiment::ExploreScope& scope, const WorkloadCells& workload,
@@ -61,18 +53,6 @@ bool is_observed(const Cell& cell) {
   static const auto kSources = experiment::registry().all<CellSource>();  // it is asked very often
   return std::ranges::any_of(
       kSources, [&cell](const auto& named) { return named.second->is_observed(cell.rules); });
-}
-
-std::vector<std::string> unlisted_cells(const CellPlan& planned, const std::vector<Cell>& listed) {
-  std::vector<std::string> out;
-  for (const Cell& cell : planned.cells) {
-    const auto is_it = [&cell](const Cell& other) {
-      return other.result.id == cell.result.id &&
-             std::ranges::equal(other.rules, cell.rules, is_same_fault);
-    };
-    if (std::ranges::none_of(listed, is_it)) out.push_back("it has no cell " + cell.result.id);
-  }
-  return out;
 }
 
 }  // namespace roulette::chaos::explore

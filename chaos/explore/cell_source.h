@@ -1,8 +1,5 @@
 // Cells that do not follow from the observation of an operation. A plug-in plans a few of them, has
 // their runs observed, and plans the rest from those records.
-//
-// Invariant: `verify` asks the same source, and requires each cell that it returns. Only lengths
-// and ranks may change later.
 #pragma once
 
 #include <string>
@@ -50,8 +47,5 @@ class SourcedCells {
 };
 
 [[nodiscard]] bool is_observed(const Cell& cell);
-// A sentence for each planned cell that is not among the listed ones with the same faults.
-[[nodiscard]] std::vector<std::string> unlisted_cells(const CellPlan& planned,
-                                                      const std::vector<Cell>& listed);
 
 }  // namespace roulette::chaos::explore

@@ -67,7 +67,7 @@ std::optional<std::string> waive_missing_restarts(const Exploration& exploration
     const auto restarts_it = [&part](const Cell& cell) { return only_restarts(cell, part); };
     if (std::ranges::none_of(exploration.cells, restarts_it)) parts.push_back(part);
   }
-  if (parts.empty() || exploration.version < kMeasuredVersion) return std::nullopt;
+  if (parts.empty()) return std::nullopt;
   record::note_once(waivers, kAllRestartedWaiver);
   std::ranges::sort(waivers);
   return "the closing restart of " + joined(parts, ", ") +
@@ -78,8 +78,7 @@ std::vector<std::optional<std::uint32_t>> unclosed_copies(const Exploration& exp
   const auto is_held = [](const Cell& cell) {
     return cell.result.status == record::CellStatus::Exercised;
   };
-  if (exploration.version < kMeasuredVersion || !exploration.findings.empty() ||
-      std::ranges::any_of(exploration.cells, is_open) ||
+  if (!exploration.findings.empty() || std::ranges::any_of(exploration.cells, is_open) ||
       std::ranges::none_of(exploration.cells, is_held))
     return {};
   std::map<std::optional<std::uint32_t>, std::uint32_t> attempts;  // since its last other run

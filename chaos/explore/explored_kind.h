@@ -120,10 +120,7 @@ enum class KindRole : std::uint8_t {
 struct ExploredKind {
   std::string name;  // as in ExploreScope::kinds
   std::vector<Site> sites;
-  // Nothing: it has no cell in this situation. `verify` has its own table of the built-in kinds
-  // (required_cells.h). It asks a plug-in's kind, and requires that cell. It gives no `row`,
-  // `distance`, `waits_to_effect`, `cut_off` or true `length_ms`, so in a plug-in these may decide
-  // only the rank and the parameters.
+  // Nothing: it has no cell in this situation.
   std::function<std::optional<CellDraft>(const PlanContext&, const Situation&)> cell;
   KindRole role = KindRole::Other;
   std::string sentence_end = {};  // added to the fault's action in a cell's sentence

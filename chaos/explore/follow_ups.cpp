@@ -117,8 +117,8 @@ class FollowUps {
   CellPlan after(const RunEntry& run) {
     add_sourced(run);
     Status read = add_second_faults(run);
-    if (read && exploration_.version >= kFoldedVersion) read = add_lessons(run);
-    if (read && exploration_.version >= kLaterPassesVersion) read = add_repairs();
+    if (read) read = add_lessons(run);
+    if (read) read = add_repairs();
     if (read) read = add_retry_pauses();
     if (!read)
       out_.cells.push_back(gap_cell("what follows from " + run.folder, read.error().message));
@@ -162,8 +162,7 @@ class FollowUps {
             gap_cell("the end of the recovery from " + first.result.id,
                      formatted("only its first %zu points are read, so later ones are untested",
                                kMostRecoveryPoints)));
-      if (exploration_.version >= kFoldedVersion)
-        *recovery = folded_recovery(*recovery, observation, explored_, workload_.operation);
+      *recovery = folded_recovery(*recovery, observation, explored_, workload_.operation);
       for (Cell& cell :
            plan_second_faults(explored_, scope_, workload_, observation, first, *recovery).cells)
         out_.cells.push_back(std::move(cell));
@@ -238,8 +237,7 @@ class FollowUps {
   }
 
   [[nodiscard]] std::ptrdiff_t count_alike(const Cell& cell) const {
-    return count_planned(
-        [&](const Cell& other) { return end_alike(cell, other, exploration_.version); });
+    return count_planned([&](const Cell& other) { return end_alike(cell, other); });
   }
 
   [[nodiscard]] bool is_planned(const Cell& cell) const {
@@ -249,8 +247,7 @@ class FollowUps {
   // No cell tries its last fault, or only a few that did not reach it.
   [[nodiscard]] bool is_needed(const Cell& cell) const {
     const auto stands_for_it = [&](const Cell& other) {
-      return end_alike(cell, other, exploration_.version) &&
-             other.result.status != CellStatus::Unreachable;
+      return end_alike(cell, other) && other.result.status != CellStatus::Unreachable;
     };
     return !is_planned(cell) && count_planned(stands_for_it) == 0 &&
            count_alike(cell) < kMostProvokers;
@@ -265,8 +262,7 @@ class FollowUps {
                !std::ranges::equal(other.rules, cell.rules, {}, &CellRule::trigger,
                                    &CellRule::trigger);
       };
-      if (exploration_.version >= kLaterPassesVersion && count_planned(has_its_id) > 0)
-        add_inner_points_to_id(cell);
+      if (count_planned(has_its_id) > 0) add_inner_points_to_id(cell);
     }
     return cells;
   }
@@ -296,8 +292,7 @@ class FollowUps {
       if (count_alike(cells.front()) > 0) return;
       std::string reason = "it was seen only after three or more faults in a row, as in " +
                            first.result.id + ". Test it with a `sequence` of your own";
-      if (!is_message(step) && exploration_.version >= kAllRepairsVersion &&
-          !lists(scope_.untested_repairs, step.via))
+      if (!is_message(step) && !lists(scope_.untested_repairs, step.via))
         reason += ". If only a few recoveries make this call, " + repairs_waiver_remedy(step.via);
       return out_.cells.push_back(gap_cell(step.point, reason));
     }
@@ -369,8 +364,7 @@ class FollowUps {
     if (!next || tried.size() >= kMostCellsOfRepair) return !tried.empty();
     const Cell& cell = *next;
     const auto has_held = [&](const Cell& other) {
-      return other.result.status == CellStatus::Exercised &&
-             end_alike(cell, other, exploration_.version);
+      return other.result.status == CellStatus::Exercised && end_alike(cell, other);
     };
     if (count_planned(has_held) == 0) return !tried.empty();
     add_checked({cell});
@@ -410,8 +404,7 @@ CellPlan plan_after_run(const experiment::Experiment& explored,
                         const experiment::ExploreScope& scope, const WorkloadCells& workload,
                         const Exploration& exploration, const std::filesystem::path& folder,
                         const RunEntry& run) {
-  experiment::ExploreScope own = experiment::scope_of_version(
-      experiment::with_unapproved(scope, exploration.unapproved), explored, exploration.version);
+  experiment::ExploreScope own = experiment::with_unapproved(scope, exploration.unapproved);
   return FollowUps(explored, std::move(own), workload, exploration, folder).after(run);
 }
 

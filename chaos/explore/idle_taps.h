@@ -4,7 +4,7 @@
 //
 // Invariant: an exploration passes with such a tap only if `explore.procedure_taps` or
 // `explore.standby_taps` lists it, and a fault has held at one of its messages, during a procedure
-// or after another fault. `verify` asks idle_taps() too, so it must not name more for stored ones.
+// or after another fault.
 #pragma once
 
 #include <vector>

@@ -11,13 +11,10 @@
 namespace roulette::chaos::explore {
 namespace {
 
-// Before kTakeoverPausesVersion, one sender's pause stands for all those with its trigger.
-bool has_aim_of(const std::vector<const Cell*>& cells, const CellRule& pause,
-                std::uint64_t version) {
+bool has_aim_of(const std::vector<const Cell*>& cells, const CellRule& pause) {
   return std::ranges::any_of(cells, [&](const Cell* other) {
     const CellRule& rule = other->rules.front();
-    return rule.trigger == pause.trigger &&
-           (version < kTakeoverPausesVersion || rule.among == pause.among);
+    return rule.trigger == pause.trigger && rule.among == pause.among;
   });
 }
 
@@ -101,7 +98,7 @@ std::vector<Cell> LongerPauses::beyond_failover(const RetryPauses& pauses,
       continue;
     if (duration_ms(cell.rules.front()) < most_ms)
       shorter[std::min(pause.least_ms, most_ms)].push_back(&cell);
-    else if (out.empty() && exploration_.version >= kTakeoverPausesVersion)
+    else if (out.empty())
       out.push_back(failover_gap(pause, most_ms));
   }
   for (const auto& [pause_ms, cells] : shorter) {
@@ -124,9 +121,7 @@ std::vector<Cell> LongerPauses::draft(std::uint32_t pause_ms) const {
 std::vector<Cell> LongerPauses::draft_at(const std::vector<const Cell*>& shorter,
                                          std::uint32_t pause_ms) const {
   std::vector<Cell> out = draft(pause_ms);
-  std::erase_if(out, [&](const Cell& cell) {
-    return !has_aim_of(shorter, cell.rules.front(), exploration_.version);
-  });
+  std::erase_if(out, [&](const Cell& cell) { return !has_aim_of(shorter, cell.rules.front()); });
   return out;
 }
 

@@ -1,7 +1,7 @@
 // The pauses that a run adds, because those so far have ended before another replica could take
 // over: before a lease, the client's retries or a load balancer's failover.
 //
-// Invariant: a pause that `verify` requires and that would be too long becomes a cell that prevents
+// Invariant: a pause that a pass needs and that would be too long becomes a cell that prevents
 // a pass.
 #pragma once
 

@@ -1,8 +1,7 @@
 // The cells of an exploration: which fault is tried at which point, and how dangerous that is.
 //
 // Invariant: the cells follow from the file and the observation alone. They stay within the scope,
-// and each is a valid fault of the file. Whatever is left out is stated. They include those that
-// `verify` requires (chaos/evidence/exploration/required_cells.h); all else about them may change.
+// and each is a valid fault of the file. Whatever is left out is stated.
 #pragma once
 
 #include <cstdint>

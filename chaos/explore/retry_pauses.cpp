@@ -17,13 +17,13 @@ namespace {
 // The pauses of one step's sender.
 class PausesAt {
  public:
-  PausesAt(const Step& step, std::uint64_t version) : step_(step), version_(version) {}
+  explicit PausesAt(const Step& step) : step_(step) {}
 
   // Two parts can each have a step with the same trigger.
   [[nodiscard]] bool has(const CellRule& rule) const {
     const auto may_be_hit = [&rule](const std::string& part) { return lists(rule.among, part); };
-    return rule.trigger == trigger_ && (version_ < kTakeoverPausesVersion || rule.among.empty() ||
-                                        std::ranges::any_of(step_.senders, may_be_hit));
+    return rule.trigger == trigger_ &&
+           (rule.among.empty() || std::ranges::any_of(step_.senders, may_be_hit));
   }
   [[nodiscard]] bool has_any(const CellRules& rules) const {
     return std::ranges::any_of(rules, [this](const CellRule& rule) { return has(rule); });
@@ -49,7 +49,6 @@ class PausesAt {
  private:
   const Step& step_;
   const CellTrigger trigger_ = trigger_of(step_);
-  const std::uint64_t version_;
 };
 
 }  // namespace
@@ -68,9 +67,9 @@ std::uint32_t RetryPauses::least_ms(const WorkloadCells& workload) const {
 std::vector<const Cell*> RetryPauses::too_short(const PlanContext& context,
                                                 const Exploration& exploration) const {
   std::vector<const Cell*> out;
-  for (const Step* step : steps_before_retry(context, exploration.version)) {
+  for (const Step* step : steps_before_retry(context)) {
     if (!may_have_replica(context, *step)) continue;
-    const PausesAt pauses(*step, exploration.version);
+    const PausesAt pauses(*step);
     const auto tried = std::ranges::find_if(exploration.cells, [&pauses](const Cell& cell) {
       return pauses.has(cell) && (cell.result.status == record::CellStatus::Exercised ||
                                   cell.result.status == record::CellStatus::Suspected);
@@ -85,8 +84,8 @@ std::vector<const Cell*> RetryPauses::too_short(const PlanContext& context,
 std::vector<PauseWithoutTakeover> RetryPauses::without_takeover(
     const PlanContext& context, const Exploration& exploration) const {
   std::vector<PauseWithoutTakeover> out;
-  for (const auto& [step, least_ms] : takeover_steps(context, exploration.version)) {
-    const PausesAt pauses(*step, exploration.version);
+  for (const auto& [step, least_ms] : takeover_steps(context)) {
+    const PausesAt pauses(*step);
     if (!pauses.has_any(all_.unanswered) || pauses.has_any(all_.answered) ||
         pauses.has_any(all_.takeovers))
       continue;
@@ -100,8 +99,7 @@ std::vector<std::string> RetryPauses::untried_takeovers(const PlanContext& conte
   std::set<std::string> out;
   for (const PauseWithoutTakeover& pause : without_takeover(context, exploration))
     out.insert(pause.cell->result.point);
-  if (exploration.version >= kSpareInstancesVersion && !untried_pauses_of_spares(context).empty())
-    out.insert(kAnyTimeRow);
+  if (!untried_pauses_of_spares(context).empty()) out.insert(kAnyTimeRow);
   return {out.begin(), out.end()};
 }
 
@@ -125,9 +123,7 @@ std::optional<std::string> RetryPauses::untried_takeovers_sentence(
 Result<RetryPauses> read_retry_pauses(const PlanContext& context, const Exploration& exploration,
                                       const std::filesystem::path& folder) {
   RetryPauses out;
-  if (steps_before_retry(context, exploration.version).empty() &&
-      takeover_steps(context, exploration.version).empty())
-    return out;
+  if (steps_before_retry(context).empty() && takeover_steps(context).empty()) return out;
   for (const RunEntry& run : exploration.runs) {
     if (!has_binding_lessons(run)) continue;
     const Result<PauseLessons> lessons =
@@ -143,7 +139,6 @@ std::vector<Cell> name_untried_takeovers(const experiment::Experiment& explored,
                                          const WorkloadCells& workload,
                                          const std::filesystem::path& folder,
                                          Exploration& exploration) {
-  if (exploration.version < kUntriedTakeoversVersion) return {};
   const Topology topology = topology_of(explored, scope, workload);
   const PlanContext context{scope, workload, topology, exploration.observation};
   const Result<RetryPauses> pauses = read_retry_pauses(context, exploration, folder);

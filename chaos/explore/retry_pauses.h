@@ -1,8 +1,6 @@
 // Pauses that must outlast the client's retries. Until a request is accepted, only a retry can give
 // its work to another replica, so a shorter pause cannot show what an expired lock does. Nor can a
 // pause that shows no takeover, so a pass names those.
-//
-// Invariant: the planner and `verify` read the same, so it is part of the format of explore.json.
 #pragma once
 
 #include <cstdint>
@@ -35,8 +33,8 @@ class RetryPauses {
   [[nodiscard]] std::uint32_t least_ms(const WorkloadCells& workload) const;
   [[nodiscard]] std::vector<PauseWithoutTakeover> without_takeover(
       const PlanContext& context, const Exploration& exploration) const;
-  // Sorted, for Exploration::untried_takeovers: the points that lack a takeover. From
-  // kSpareInstancesVersion on, "(any time)" stands for untried_pauses_of_spares().
+  // Sorted, for Exploration::untried_takeovers: the points that lack a takeover.
+  // "(any time)" stands for untried_pauses_of_spares().
   [[nodiscard]] std::vector<std::string> untried_takeovers(const PlanContext& context,
                                                            const Exploration& exploration) const;
   // For "Not covered". Nothing if without_takeover() is empty.

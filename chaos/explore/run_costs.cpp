@@ -133,8 +133,7 @@ double RunCosts::left_s() const {
   const OpenCells open = open_cells();
   const double doubling_runs = std::ceil(std::log2(1 + open.cost_s / run_s()));
   const bool closes =
-      open.cells > 0 ? exploration_.findings.empty() && exploration_.version >= kMeasuredVersion
-                     : needs_closing_run(exploration_);
+      open.cells > 0 ? exploration_.findings.empty() : needs_closing_run(exploration_);
   const double decided = static_cast<double>(exploration_.cells.size()) - open.cells;
   const double lost_per_cell_s = lost_s(exploration_) / (decided + kCellsAssumedToHold);
   return open.cost_s + open.cells * lost_per_cell_s +

@@ -28,7 +28,7 @@ std::set<std::size_t> kills_of_senders(const WorkloadCells& workload,
 
 Result<std::uint32_t> lease_of_run(const WorkloadCells& workload, const Exploration& exploration,
                                    const std::set<std::size_t>& kills, const std::string& run_dir) {
-  if (workload.quorum && exploration.version >= kOutageLeaseVersion) {
+  if (workload.quorum) {
     std::vector<std::string> spare;
     if (workload.quorum->has_spare) spare = workload.quorum->members;
     return read_outage_ms(run_dir, kills, spare, exploration.observation);
@@ -42,10 +42,8 @@ Result<std::uint32_t> lease_of_run(const WorkloadCells& workload, const Explorat
 Result<StallingPauses> stalling_pauses_of_run(const WorkloadCells& workload,
                                               const Exploration& exploration,
                                               const std::string& run_dir) {
-  if (workload.quorum && exploration.version >= kTakeoverPausesVersion)
-    return read_outage_pauses(run_dir);
-  if (workload.retry_timeout_ms > 0 && exploration.version >= kUntriedTakeoversVersion)
-    return read_stalling_pauses(run_dir, exploration.observation);
+  if (workload.quorum) return read_outage_pauses(run_dir);
+  if (workload.retry_timeout_ms > 0) return read_stalling_pauses(run_dir, exploration.observation);
   return StallingPauses{};
 }
 
@@ -78,7 +76,7 @@ Result<RecoveryCalls> recovery_calls_of(const experiment::ExploreScope& scope,
                                         const std::string& run_dir) {
   const Observation& seen = exploration.observation;
   return read_recovery_calls(run_dir, seen, parts_with_recovery_cells(scope.parts, workload, seen),
-                             scope.untested_repairs, exploration.version);
+                             scope.untested_repairs);
 }
 
 // Why the run lacks the calls of some recoveries; empty if it has them.
@@ -86,7 +84,6 @@ Result<std::string> why_not_intercepted(const experiment::ExploreScope& scope,
                                         const WorkloadCells& workload,
                                         const Exploration& exploration,
                                         const std::string& run_dir) {
-  if (exploration.version < kLaterPassesVersion) return std::string();
   const Observation& seen = exploration.observation;
   const Result<std::vector<std::string>> parts =
       read_not_intercepted(run_dir, seen, parts_with_recovery_cells(scope.parts, workload, seen));

@@ -1,6 +1,4 @@
 // What the records of a run with faults show of the system, beyond the observation.
-//
-// Invariant: the planner and `verify` read the same, so it is part of the format of explore.json.
 #pragma once
 
 #include <cstdint>

@@ -138,16 +138,13 @@ void Search::record_unusable(const std::string& why, const Trial& trial) {
   rule_out_pass(trial.run.value_or(exploration_.runs.size() - 1), why);
 }
 
-// A call that is killed leaves no `ending`, and no time for the runs of its copies. Older versions
-// did not tell their errors apart.
+// A call that is killed leaves no `ending`, and no time for the runs of its copies.
 void Search::account_for_errors() {
   const std::vector<RunEntry>& runs = exploration_.runs;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     const bool was_killed =
         runs[i].copy ? runs[i].took_s == 0 : i + 1 == runs.size() && exploration_.ending.empty();
-    if (runs[i].verdict == "error" &&
-        (was_killed || exploration_.version < kAccountedErrorsVersion))
-      rule_out_pass(i, kNoVerdictReason);
+    if (runs[i].verdict == "error" && was_killed) rule_out_pass(i, kNoVerdictReason);
   }
 }
 
@@ -162,8 +159,7 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
     } else if (const bool was_tried = seen.injection != InjectionStatus::NotTried;
                was_tried || i == 0) {
       // Another cell can excuse only one that has waited for its point.
-      const bool may_be_rare =
-          was_tried && ends_at_recovery_call(cell) && exploration_.version >= kAllRepairsVersion;
+      const bool may_be_rare = was_tried && ends_at_recovery_call(cell);
       decide(trial.cells[i], was_tried ? CellStatus::Unreachable : CellStatus::Unproven,
              seen.reason + (may_be_rare ? kRareCallRemedy : ""), outcome, seen);
       ++cell.attempts;

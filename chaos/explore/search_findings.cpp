@@ -120,7 +120,7 @@ ExplorationFinding& Search::finding_of(const Investigation& investigation) const
 }
 
 bool Search::lacks_rate(const ExplorationFinding& finding) const {
-  if (exploration_.version < kMeasuredVersion || finding.repeated_run.empty()) return false;
+  if (finding.repeated_run.empty()) return false;
   const RepetitionRate rate = rate_of(exploration_, finding);
   return rate.runs + rate.inconclusive + rate.failed_early < kRepetitions;
 }

@@ -12,7 +12,6 @@
 namespace roulette::chaos::explore {
 namespace {
 
-constexpr std::uint64_t kRetryPausesVersion = 11;
 // A load balancer may send the first retry to the paused replica again.
 constexpr std::uint32_t kRetriesInPause = 2;
 constexpr std::uint32_t kRetryMarginMs = 1000;  // for the last retry to be carried out
@@ -28,11 +27,8 @@ bool has_irreversible_step(const Observation& observation, const Test& test) {
 }
 
 // Then no other part can get a retry while the sender is paused.
-bool is_sent_by_only_endpoint(const WorkloadCells& workload, const Step& step,
-                              std::uint64_t version) {
-  return step.senders == std::vector{version >= kTakeoverPausesVersion
-                                         ? workload.part_of_all_requests
-                                         : workload.older_part_of_all_requests};
+bool is_sent_by_only_endpoint(const WorkloadCells& workload, const Step& step) {
+  return step.senders == std::vector{workload.part_of_all_requests};
 }
 
 bool is_member(const PlanContext& context, const std::string& part) {
@@ -68,7 +64,6 @@ std::uint32_t failover_pause_ms(const PlanContext& context) {
 }
 
 // Whether signing has to go on while it is paused, or one of its instances if it is not a member.
-// Before kSpareInstancesVersion, only a Compose service was known to have a second instance.
 bool is_spare(const PlanContext& context, const ExploredPart& part) {
   if (is_member(context, part.name)) return context.workload.quorum->has_spare;
   return lists(context.observation.with_spare_instance, part.name) ||
@@ -135,13 +130,11 @@ bool may_have_replica(const PlanContext& context, const Step& step) {
 }
 
 // A replica may be missing from the file, so a pass also names steps for which none is seen.
-std::vector<const Step*> steps_before_retry(const PlanContext& context, std::uint64_t version) {
+std::vector<const Step*> steps_before_retry(const PlanContext& context) {
   std::vector<const Step*> out;
-  if (version < kRetryPausesVersion || context.workload.retry_timeout_ms == 0) return out;
+  if (context.workload.retry_timeout_ms == 0) return out;
   for (const FaultPlace& place : places_of(context.workload.operation, context.observation)) {
-    if (awaits_retry(context, place) &&
-        (version >= kUntriedTakeoversVersion || may_have_replica(context, *place.step)))
-      out.push_back(place.step);
+    if (awaits_retry(context, place)) out.push_back(place.step);
   }
   return out;
 }
@@ -150,13 +143,13 @@ std::uint32_t with_retries_ms(std::uint32_t wait_ms, const WorkloadCells& worklo
   return wait_ms + kRetriesInPause * workload.retry_timeout_ms + kRetryMarginMs;
 }
 
-std::vector<TakeoverStep> takeover_steps(const PlanContext& context, std::uint64_t version) {
+std::vector<TakeoverStep> takeover_steps(const PlanContext& context) {
   std::vector<TakeoverStep> out;
-  for (const Step* step : steps_before_retry(context, version)) {
+  for (const Step* step : steps_before_retry(context)) {
     const bool is_long = context.scope.takeover_pause_ms > 0 || may_have_standby(context, *step);
     out.push_back({step, is_long ? failover_pause_ms(context) : 0});
   }
-  if (const auto& quorum = context.workload.quorum; quorum && version >= kTakeoverPausesVersion) {
+  if (const auto& quorum = context.workload.quorum) {
     for (const FaultPlace& place : places_of(context.workload.operation, context.observation)) {
       if (place.background) continue;
       if (const std::uint32_t ms = takeover_in_quorum_ms(context, *quorum, *place.step); ms > 0)
@@ -164,7 +157,7 @@ std::vector<TakeoverStep> takeover_steps(const PlanContext& context, std::uint64
     }
   }
   std::erase_if(out, [&](const TakeoverStep& one) {
-    return is_sent_by_only_endpoint(context.workload, *one.step, version);
+    return is_sent_by_only_endpoint(context.workload, *one.step);
   });
   return out;
 }

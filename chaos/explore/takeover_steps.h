@@ -1,6 +1,4 @@
 // The steps at which a pause should last until another replica has taken over.
-//
-// Invariant: the planner and `verify` read the same, so it is part of the format of explore.json.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +10,7 @@
 namespace roulette::chaos::explore {
 
 // Those whose work only the client's retry can move to another part.
-[[nodiscard]] std::vector<const Step*> steps_before_retry(const PlanContext& context,
-                                                          std::uint64_t version);
+[[nodiscard]] std::vector<const Step*> steps_before_retry(const PlanContext& context);
 // Of such a step: whether the observation or the file suggests that its sender has a replica.
 [[nodiscard]] bool may_have_replica(const PlanContext& context, const Step& step);
 // The length of a pause in which a retry is carried out after `wait_ms`.
@@ -26,8 +23,7 @@ struct TakeoverStep {
 };
 
 // Those that a pass names if their pauses showed no takeover.
-[[nodiscard]] std::vector<TakeoverStep> takeover_steps(const PlanContext& context,
-                                                       std::uint64_t version);
+[[nodiscard]] std::vector<TakeoverStep> takeover_steps(const PlanContext& context);
 
 // How long a pause at any time must last, if a signer has to go on without one instance of this
 // part, which is not a member. Otherwise 0.

@@ -22,7 +22,7 @@ using EarlierRuns = std::span<const RunEntry>;
 
 constexpr std::uint32_t kBaselineS = 2;
 constexpr std::uint32_t kWithoutFaultsS = 10;  // the load of a run that has no cell
-constexpr std::uint32_t kLeastWaitMs = 4000, kMostOlderWaitMs = 120'000;
+constexpr std::uint32_t kLeastWaitMs = 4000;
 constexpr double kMostWaitMs = 3'600'000, kMostLoadS = 86'400;  // as in a file
 constexpr double kSlackS = 60;  // for cells that take longer than estimated
 constexpr std::uint64_t kSeeds = std::uint64_t{1} << 53;
@@ -34,8 +34,6 @@ std::uint32_t wait_ms(const Exploration& exploration, const CellList& cells, Ear
   std::uint32_t attempts = 0;
   for (const std::size_t i : cells) attempts = std::max(attempts, exploration.cells[i].attempts);
   const std::uint32_t usual = kLeastWaitMs + 2 * std::max(seen.operation_ms, seen.longest_gap_ms);
-  if (exploration.version < kMeasuredVersion)
-    return std::min(usual * (1 + attempts), kMostOlderWaitMs);
   const double stall_ms = attempts == 0 ? 0 : 1000 * longest_stall_s(earlier);
   return static_cast<std::uint32_t>(std::min(usual * (1.0 + attempts) + stall_ms, kMostWaitMs));
 }
@@ -44,9 +42,7 @@ std::uint32_t wait_ms(const Exploration& exploration, const CellList& cells, Ear
 // as long as the workload waits for an operation.
 double limit_for_cells_s(const WorkloadCells& workload, const Exploration& exploration,
                          const CellList& cells) {
-  const double slow_s = exploration.version < kMeasuredVersion
-                            ? 0
-                            : workload.watch_s + 3 * effect_s(exploration.observation);
+  const double slow_s = workload.watch_s + 3 * effect_s(exploration.observation);
   double cost_s = 0;
   for (const std::size_t i : cells) cost_s += exploration.cells[i].cost_ms / 1000.0;
   return 2 * cost_s + slow_s * static_cast<double>(cells.size()) + kSlackS;
@@ -58,8 +54,7 @@ double length_s(const experiment::Experiment& explored, const Exploration& explo
   const WorkloadCells workload = workload_cells(explored);
   if (!cells.empty())
     return std::min({limit_for_cells_s(workload, exploration, cells), load_s, kMostLoadS});
-  if (exploration.version < kMeasuredVersion || exploration.cells.empty())
-    return std::min<double>(kWithoutFaultsS, load_s);
+  if (exploration.cells.empty()) return std::min<double>(kWithoutFaultsS, load_s);
   return closing_load_s(workload, exploration.observation, earlier);
 }
 

@@ -37,13 +37,10 @@ std::string untried_sentence(const UntriedCall& call) {
       return "kills after a change to some files of " + call.step.via +
              ": it stores more files than a run compares, or some on a mount of its own";
     case Reason::Late:
-      return kills_at(trigger_of(call.step)) +
-             ": it came late or repeatedly, or its file may have a random name";
-    case Reason::NotIntercepted:
       break;
   }
-  return "kills at the system calls of some recoveries of " + call.step.via +
-         ": a run could not intercept them";
+  return kills_at(trigger_of(call.step)) +
+         ": it came late or repeatedly, or its file may have a random name";
 }
 
 std::string kills_after(const Repair& repair) {
@@ -152,9 +149,8 @@ std::vector<std::string> UntriedCalls::sentences() const {
 }
 
 // A call without a cell has a gap of its own, or `explore.skip` excludes its kill.
-std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
+std::vector<Cell> UntriedCalls::gaps() const {
   std::vector<Cell> out;
-  if (version < kLaterPassesVersion) return out;
   for (const Repair& repair : repairs_.seen()) {
     const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
     if (!repairs_.lacks_kill(repair) || !has_cell(at, cells_)) continue;
@@ -171,7 +167,6 @@ std::vector<Cell> name_untried_calls(const experiment::Experiment& explored,
                                      const WorkloadCells& workload,
                                      const std::filesystem::path& folder,
                                      Exploration& exploration) {
-  if (exploration.version < kAllRecoveryCallsVersion) return {};
   UntriedCalls untried(exploration.cells);
   for (const RunEntry& run : exploration.runs) {
     if (!has_binding_lessons(run)) continue;
@@ -180,7 +175,7 @@ std::vector<Cell> name_untried_calls(const experiment::Experiment& explored,
     if (!lessons) return {gap_cell("the records of earlier runs", lessons.error().message)};
     untried.add(*lessons);
   }
-  if (std::vector<Cell> gaps = untried.gaps(exploration.version); !gaps.empty()) return gaps;
+  if (std::vector<Cell> gaps = untried.gaps(); !gaps.empty()) return gaps;
   exploration.untried_recoveries = untried.parts();
   for (const std::string& what : untried.sentences())
     record::note_once(exploration.not_planned, what);

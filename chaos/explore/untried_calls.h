@@ -1,6 +1,6 @@
 // The system calls that recoveries were seen to make, and at which no cell has killed their part.
 //
-// Invariant: a pass names each part that has one. The planner and `verify` read the same.
+// Invariant: a pass names each part that has one.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ class UntriedCalls {
   // What untried_call_sentences() cannot know from one run.
   [[nodiscard]] std::vector<std::string> sentences() const;
   // They prevent a pass: see AllRepairs::lacks_kill().
-  [[nodiscard]] std::vector<Cell> gaps(std::uint64_t version) const;
+  [[nodiscard]] std::vector<Cell> gaps() const;
 
  private:
   [[nodiscard]] std::vector<Step> hit_only_when_ready() const;

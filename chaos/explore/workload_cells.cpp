@@ -25,23 +25,22 @@ std::string untraced_parts_words(const experiment::SystemPlan& system,
 
 }  // namespace
 
-std::string first_untested(const WorkloadCells& workload, const experiment::ExploreScope& scope,
-                           std::uint64_t version) {
+std::string first_untested(const WorkloadCells& workload, const experiment::ExploreScope& scope) {
   std::string out = workload.untested;
   for (const auto& [kind, words] : workload.untested_without) {
-    if (version >= kSurveyVersion && lists(scope.unrequested, kind)) append_untested(out, words);
+    if (lists(scope.unrequested, kind)) append_untested(out, words);
   }
-  if (version >= kFullResultVersion) append_untested(out, workload.untraced);
+  append_untested(out, workload.untraced);
   return out;
 }
 
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
-                     std::uint64_t version, std::string& untested) {
+                     std::string& untested) {
   if (!workload.untested_after) return;
   const std::optional<std::string> rest = workload.untested_after(held, verdict);
   if (!rest) return;
   untested = *rest;
-  if (version >= kFullResultVersion) append_untested(untested, workload.untraced);
+  append_untested(untested, workload.untraced);
 }
 
 WorkloadCells workload_cells(const experiment::Experiment& explored) {

@@ -44,20 +44,6 @@ struct WorkloadHold {
   std::function<std::string(std::uint32_t for_ms)> sentence;
 };
 
-// A cell of one of the workload's own kinds without which `verify` accepts no exploration, unless
-// the scope leaves the kind out.
-struct RequiredKind {
-  std::string kind;
-  CellTarget victim = {};  // None: any
-  // It is required during the recovery from a kill of the sender, after each irreversible call.
-  bool follows_kill = false;
-  // From version 3 on: for how long that kill's victim stays down, or the `hold_ms` of its probes.
-  std::uint32_t least_down_ms = 0, least_hold_ms = 0;
-  // With `follows_kill`: only at the answer to the last such call, if the sender can be kept down.
-  bool precedes_restart = false;
-  bool is_needed = true;  // false: this file needs no cell of the kind, whatever is planned
-};
-
 struct WorkloadCells {
   // ---- the observing run
   OperationShape operation;
@@ -74,7 +60,6 @@ struct WorkloadCells {
   // The client's timeout, if it repeats a request that may still be in progress. Otherwise 0.
   std::uint32_t retry_timeout_ms = 0;
   std::string part_of_all_requests;  // the client calls only this part; empty if that is not known
-  std::string older_part_of_all_requests;  // as version 12 of explore.json has it
   std::optional<Quorum> quorum;
   std::string effect_words = "complete an operation";  // after "no message was seen to"
   // Sentences: which of its own kinds are left out, and why. May be unset.
@@ -108,11 +93,6 @@ struct WorkloadCells {
   std::vector<std::string> harmless_doubts;    // codes of its findings: see doubts.h
   std::vector<std::string> unfinished_doubts;  // those that are harmless in a stopped run only
   std::vector<std::string> summary_doubts;     // those that are as harmless as their causes
-
-  // ---- `verify`. Stored explorations must keep meeting it, so it may only shrink. May be unset.
-  // A kind that it does not name needs every cell that it has at its sites.
-  std::function<std::vector<RequiredKind>(const experiment::ExploreScope&, const Topology&)>
-      required;
 };
 
 // A workload's entry in the registry. Without one, it has the default WorkloadCells.
@@ -122,11 +102,10 @@ struct WorkloadExplorer {
 
 // Exploration::untested before any cell has held.
 [[nodiscard]] std::string first_untested(const WorkloadCells& workload,
-                                         const experiment::ExploreScope& scope,
-                                         std::uint64_t version);
+                                         const experiment::ExploreScope& scope);
 // Updates `untested` for a cell that has held: see WorkloadCells::untested_after.
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
-                     std::uint64_t version, std::string& untested);
+                     std::string& untested);
 
 // Of a file with `system`. The result does not refer to `explored`.
 [[nodiscard]] WorkloadCells workload_cells(const experiment::Experiment& explored);

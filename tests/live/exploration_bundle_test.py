@@ -30,7 +30,7 @@ def sign(request):
     return {"signature": SCHEMES["bip340"].sign(1, int(os.urandom(31).hex(), 16), digest).hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
-KILL, PAUSE = "(any time)/SIGKILL/signer", "(any time)/SIGSTOP/signer"
+KILL = "(any time)/SIGKILL/signer"
 NEVER_POINT = "signer.rename(never).before"
 NEVER = NEVER_POINT + "/SIGKILL/signer"
 PKCS8_START = bytes.fromhex("302e020100300506032b657004220420")
@@ -147,7 +147,7 @@ class Explorations(unittest.TestCase):
         done = self.tool("verify", name, *flags)
         return [(done.returncode, done.stdout + done.stderr), verified(self.folder / name, *flags)]
 
-    def refused(self, archive, *words, python=True):
+    def refused(self, archive, *words, python=False):
         (self.folder / "forged.tar").write_bytes(archive)
         for code, out in self.both("forged.tar")[:1 + python]:
             self.assertEqual(code, 1, out)
@@ -160,6 +160,7 @@ class Explorations(unittest.TestCase):
             (code, out), (python_code, python_out) = self.both(name + ".tar")
             self.assertEqual((code, python_code), (0, 0), out + python_out)
             self.assertIn("derived again from the records: " + verdict, out)
+            self.assertIn("not checked: whether the plan is complete", out)
             self.assertIn("verdict stated: " + verdict, python_out)
         masked, own = (self.forger("flawed").files["reproduce-1.yaml"],
                        (self.folder / "flawed/reproduce-1.yaml").read_bytes())
@@ -192,7 +193,7 @@ class Explorations(unittest.TestCase):
     def test_a_dropped_run(self):
         forger = self.forger("correct")
         del forger.files["bundles/00002.tar"]
-        self.refused(forger.signed("pass"), "bundles/00002.tar is missing")
+        self.refused(forger.signed("pass"), "bundles/00002.tar is missing", python=True)
         forger.files["bundles/00002.tar"] = forger.files["bundles/00001.tar"]
         self.refused(forger.signed("pass"), "does not have the tags")
         forger.files["bundles/00002.tar"] = b""
@@ -215,10 +216,6 @@ class Explorations(unittest.TestCase):
         forger = self.forger("unreached")
         forger.drop_cell(NEVER)
         self.refused(forger.signed("pass"), "the run's faults are not those of its cells")
-        forger = self.forger("correct")
-        forger.drop_cell(PAUSE)
-        self.refused(forger.signed("pass"), "no cell has SIGSTOP for signer at any time",
-                     python=False)
 
     def test_a_file_or_a_version_that_was_changed_afterwards(self):
         forger = self.forger("correct")
@@ -264,10 +261,10 @@ class Explorations(unittest.TestCase):
     def test_a_changed_view_or_byte(self):
         forger = self.forger("flawed")
         forger.files["report.html"] = self.forger("correct").files["report.html"]
-        self.refused(forger.signed("fail"), "report.html does not match", python=False)
+        self.refused(forger.signed("fail"), "report.html does not match")
         forger = self.forger("correct")
         forger.files["explore.json"] = forger.files["explore.json"].replace(b"signer", b"Signer", 1)
-        self.refused(forger.tar(), "explore.json does not match its SHA-256")
+        self.refused(forger.tar(), "explore.json does not match its SHA-256", python=True)
 
     def test_a_later_release_is_not_called_a_forgery(self):
         forger = self.forger("correct")

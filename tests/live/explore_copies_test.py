@@ -159,7 +159,9 @@ class Explorations(Copied):
                          {1: "close", 2: "close"})
         self.expect(0, "bundle", self.out, "--key", write_forgers_key(self.folder))
         bundle = self.folder / "out.tar"
-        self.check_bundle(bundle, 0, "ONLY ON COPIES")
+        self.assertIn("ONLY ON COPIES", self.expect(0, "verify", bundle))
+        python_code, said = verified(bundle)
+        self.assertEqual(python_code, 0, said)
 
         forger = ExplorationForger(bundle)
         forger.stated["runs"][1]["copy"] = 2
@@ -167,20 +169,14 @@ class Explorations(Copied):
         forger.stated["runs"][1]["copy"] = 17
         (self.folder / "forged.tar").write_bytes(forger.signed("pass"))
         self.assertIn("runs[1].copy", self.expect(1, "verify", self.folder / "forged.tar"))
-        self.assertIn("'copy'", verified(self.folder / "forged.tar")[1])
         forger = ExplorationForger(bundle)  # the other copy's closing run is the last one now
         forger.stated["runs"].pop()
         del forger.files["bundles/%05d.tar" % (len(forger.stated["runs"]) + 1)]
         self.check_forgery(forger, "inconclusive")
 
-    def check_bundle(self, path, code, words):
-        self.assertIn(words, self.expect(code, "verify", path))
-        python_code, said = verified(path)
-        self.assertEqual((python_code, words in said), (code, True), said)
-
     def check_forgery(self, forger, words):
         (self.folder / "forged.tar").write_bytes(forger.signed("pass"))
-        self.check_bundle(self.folder / "forged.tar", 1, words)
+        self.assertIn(words, self.expect(1, "verify", self.folder / "forged.tar"))
 
     def test_lever(self):
         rules, ada, bob = (self.folder / name for name in ("rules", "ada.pem", "bob.pem"))

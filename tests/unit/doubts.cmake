@@ -6,7 +6,3 @@ python_test("unit: verify refuses a changed bundle although it was signed again"
 python_test("unit: both verifiers report what an audit log has and a bundle lacks"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_left_out_test.py $<TARGET_FILE:small_bundle>
   $<TARGET_FILE:roulette>)
-python_test("unit: verify notices the removal of a cell of a plug-in's fault"
-  ${CMAKE_CURRENT_SOURCE_DIR}/verify_resealed_plug_in_test.py $<TARGET_FILE:roulette-toy>)
-python_test("unit: the Python verifier derives the verdict of an exploration"
-  ${CMAKE_CURRENT_SOURCE_DIR}/verify_exploration_claims_test.py)

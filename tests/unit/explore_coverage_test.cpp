@@ -55,47 +55,6 @@ Step sync_of(const std::string& part) {
   return step;
 }
 
-// What `verify` misses of this kind in an exploration without any cell.
-Sentences required_of(const Service& service, const std::string& kind) {
-  const auto scope = chaos::experiment::explore_scope(service.file).value();
-  Exploration state;
-  state.observation = service.seen;
-  Sentences out =
-      chaos::evidence::RequiredCells(state, service.file, scope, service.workload).lacking();
-  std::erase_if(out, [&](const std::string& one) { return one.find(kind) == std::string::npos; });
-  return out;
-}
-
-// A plug-in's kind, made of faults that the file allows at its site.
-std::optional<CellDraft> plug_in_cell(const PlanContext& /*context*/, const Situation& at) {
-  CellRule rule = at.aim;
-  if (at.site == Site::Workload) {
-    rule =
-        with_parameter({.kind = "orphan", .target = {TargetKind::Workload, "chain"}}, "depth", 1);
-  } else if (at.site == Site::Client) {
-    rule.kind = "duplicate";
-  } else if (at.site == Site::Cut) {
-    rule.kind = "partition";
-    rule.parameters[kForMs] = 1000;
-  } else if (rule.target.kind == TargetKind::Tap) {
-    rule.kind = "delay";
-    rule.parameters[kDelayMs] = 7;
-  } else {
-    rule.kind = "SIGKILL";
-    rule = signal_rule(rule, chaos::targets::RecoverHow::Restart, 100);
-  }
-  return at.site == Site::Recovery ? after_first(at, rule) : CellDraft{{rule}};
-}
-
-// A poll has the trigger of the payment, so two cells kill the sender there.
-Service polling_service() {
-  Service service;
-  service.seen.background = {step_of("node.pay", StepKind::Answer)};
-  service.seen.background.front().irreversible = false;
-  return service;
-}
-constexpr char kKillAtPoll[] = "node.pay.answer.before (background)/SIGKILL/sender";
-
 // Any steps in any order, and so some that no system has.
 Observation random_observation(std::uint64_t seed, const chaos::experiment::SystemPlan& system) {
   chaos::experiment::Prng prng(seed);
@@ -250,7 +209,6 @@ TEST_CASE("a rolling restart stops each member in turn, and the ends of its poin
   CHECK(stopped == Sentences{"SIGTERM store", "SIGTERM third", "SIGTERM api"});
   CHECK(label_defect(cell).empty());
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
-  CHECK_FALSE(planned.claims(planned.without(cell.result.id)).check_cells().empty());
 }
 
 TEST_CASE("a service and its database are not restarted in turn") {
@@ -351,36 +309,6 @@ TEST_CASE("a recovery with more points than are read prevents a pass") {
   CHECK(gaps() == 1);
 }
 
-TEST_CASE("verify withholds the pass if a recovery has more points than are read") {
-  Planned planned{Service()};
-  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
-  const auto objections = [&](std::size_t points) {
-    chaos::evidence::Claims claims = planned.claims(planned.state);
-    claims.take_recovery(first, std::vector<Step>(points, step_of("node.find", StepKind::Request)));
-    return claims.caveats().against_pass.size();
-  };
-  CHECK(objections(kMostRecoveryPoints - 1) == 0);
-  CHECK(objections(kMostRecoveryPoints) == 1);
-  planned.state.version = 3;
-  CHECK(objections(kMostRecoveryPoints) == 0);
-}
-
-TEST_CASE("verify reads 150 points of a recovery before version 4, and more since") {
-  Planned planned{Service()};
-  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
-  const auto is_required_at = [&](std::size_t position) {
-    std::vector<Step> recovery(position - 1, step_of("node.other", StepKind::Request));
-    recovery.push_back(step_of("node.resend", StepKind::Answer));
-    chaos::evidence::Claims claims = planned.claims(planned.state);
-    claims.take_recovery(first, recovery);
-    return !claims.check_recoveries().empty();
-  };
-  CHECK(is_required_at(151));
-  planned.state.version = 3;
-  CHECK(is_required_at(150));
-  CHECK_FALSE(is_required_at(151));
-}
-
 TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, once") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});
@@ -388,7 +316,6 @@ TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, on
   run.call(103, "node", "pay");
   run.call(103, "node", "getblockcount");
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
   run.call(104, "node", "bumpfee");
   const CellPlan plan = run.follow_ups();
   const std::string hold = kHoldCell;
@@ -396,10 +323,8 @@ TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, on
                                   hold + "+lose/node.bumpfee.answer.before",
                                   hold + "+SIGKILL/node.bumpfee.request.before",
                                   hold + "+lose/node.bumpfee.request.before"});
-  CHECK(run.false_claims().size() == 4);
   Search(planned.state, planned.service.workload).add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
 }
 
@@ -411,9 +336,7 @@ TEST_CASE("a provoked fee bump gets an error if the usual payment can get one") 
   run.call(104, "node", "bumpfee");
   const std::string id = std::string(kHoldCell) + "+error-answer/node.bumpfee.request.before";
   Search(planned.state, planned.service.workload).add(run.follow_ups());
-  CHECK(run.false_claims() == kNoSentences);
   planned.state = planned.without(id);
-  CHECK(run.false_claims().size() == 1);
 }
 
 TEST_CASE("a call that a rolling restart provokes is tried after the stop that preceded it") {
@@ -438,10 +361,8 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   CHECK(rules_of(plan, id + "after").at(0).at("target") == json{{"part", "api"}});
   CHECK(duration_ms(plan.cells.front().rules.back()) == 100);
   CHECK(label_defect(plan.cells.front()).empty());
-  CHECK(run.false_claims().size() == 2);
   Search(planned.state, planned.service.workload).add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("a waived part's sync gets a second kill once two recoveries have made it") {
@@ -468,20 +389,12 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
   CHECK(ids_in(run.follow_ups()) ==
         Sentences{id + "before", id + "after", id + "before #2", id + "after #2"});
   CHECK(run.follow_ups().not_planned == kNoSentences);
-  CHECK(run.false_claims().size() == 4);
-  planned.state.version = 6;
-  CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
-  planned.state.version = 5;
-  CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("a recovery's own files are told from those of operations, whose filter matches them") {
-  const bool is_waived = GENERATE(true, false);
-  Service service = with_repairs(is_waived);
+  Service service = with_repairs(true);
   service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(data/*).before";
   Planned planned{service};
-  if (!is_waived) planned.state.version = kAllRepairsVersion;  // newer ones kill at a rare call
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   for (const std::int64_t rule : {0, 1}) {
     run.restart(rule, "api", 101 + 100 * rule);
@@ -505,8 +418,6 @@ TEST_CASE("a missed system call of a recovery is excused by a held one, also if 
   CHECK_FALSE(is_excused(planned.state, missed));
   planned.state.cells.emplace_back(missed).result.status = chaos::record::CellStatus::Exercised;
   CHECK(is_excused(planned.state, missed));
-  planned.state.version = 5;
-  CHECK_FALSE(is_excused(planned.state, missed));
 }
 
 TEST_CASE("a kill at a procedure's system call does not stand for one in a recovery") {
@@ -522,7 +433,6 @@ TEST_CASE("a kill at a procedure's system call does not stand for one in a recov
     planned.state.cells.push_back(other);
   }
   CHECK(ids_in(run.follow_ups()) == ids_in(plan));
-  CHECK(run.false_claims().size() == 2);
   Cell missed = plan.cells.at(0);
   missed.result.status = chaos::record::CellStatus::Unreachable;
   CHECK_FALSE(is_excused(planned.state, missed));
@@ -581,10 +491,7 @@ TEST_CASE("a recovery's later calls on one file get kills, once two recoveries h
   const std::string longer = "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before";
   if (is_usual) expected.insert(expected.end(), {longer, longer + " #2", longer + " #3"});
   CHECK(ids_in(plan) == expected);
-  CHECK(run.false_claims().size() == (is_usual ? 3U : 2U));
   CHECK(plan.not_planned.size() == (is_usual ? 0U : 1U));
-  planned.state.version = 6;
-  CHECK(ids_in(run.follow_ups()) == Sentences{id});
 }
 
 TEST_CASE("a later recovery with one more pass gets a kill at each, since any may be a repair") {
@@ -626,9 +533,7 @@ TEST_CASE("a system call after three faults gets a fourth only if it is a usual 
   const CellPlan plan = run.follow_ups();
   REQUIRE(plan.cells.size() == 1);
   CHECK(plan.cells.front().rules.size() == (is_usual ? 4U : 0U));  // a gap has none
-  CHECK(run.false_claims().size() == 1);
   planned.add(plan);
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("an earlier pass that was tried only after another second fault gets its own cell") {
@@ -660,9 +565,7 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   Planned planned{with_repairs(is_waived)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
-  const bool is_older = GENERATE(false, true);  // then a file with another number is the same
-  if (is_older) planned.state.version = kLateRepairsVersion;
-  const std::string log = is_older ? "/log-18" : "/log-17";
+  const std::string log = "/log-17";
   const auto recover = [&](std::int64_t rule, std::int64_t at_s, const Sentences& changed) {
     run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
     run.call_after(at_s, "fsync", "/db", {{change, changed}});
@@ -680,7 +583,7 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   recover(1, 201, {"/a/log-17"});
   hold_next("node.pay.answer.before");
   const bool first_hits = GENERATE(false, true), second_hits = GENERATE(false, true);
-  CAPTURE(is_waived, is_older, change, first_hits, second_hits);
+  CAPTURE(is_waived, change, first_hits, second_hits);
   recover(2, 301, {(first_hits ? "/a" : "/a-copy") + log});
   recover(3, 303, {});
   if (!first_hits) {
@@ -768,7 +671,6 @@ TEST_CASE("a start's rare sync gets a kill without any change, unless the part i
   run.file_call(101, "api", "fsync", "/tmpqkzvxw");
   const Sentences one_kill{"node.pay.answer.before/SIGKILL twice/api/api.fsync.before"};
   CHECK(ids_in(run.follow_ups()) == (is_waived ? kNoSentences : one_kill));
-  CHECK(run.false_claims().size() == (is_waived ? 0U : 1U));
   planned.add(run.follow_ups());
   CHECK(prevents_a_pass(run.finished().cells.back()) == !is_waived);  // no kill has met it
 }
@@ -1026,34 +928,6 @@ TEST_CASE("a part with more files than a run compares is named") {
   CHECK(run.untried_recoveries() == (has_more ? Sentences{"api"} : kNoSentences));
 }
 
-TEST_CASE("verify refuses a pass whose start had changed a file and was never killed then") {
-  const bool is_waived = GENERATE(false, true);
-  Planned planned{with_repairs(is_waived)};
-  const std::string change = GENERATE("emptied", "removed");
-  planned.state.version = GENERATE(kLaterPassesVersion, kAllRepairsVersion);
-  if (is_waived) planned.state.waivers = {"all-repairs-tested"};
-  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
-  const bool is_early = GENERATE(false, true);
-  run.restart(0, "api", 101);
-  run.restart(1, "api", 201);
-  run.call_after(is_early ? 101 : 103, "fsync", "/db", {{change, {"/log"}}});
-  run.call_after(is_early ? 201 : 203, "fsync", "/db", json::object());
-  planned.add(run.follow_ups());
-  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
-  planned.state.untried_recoveries = {"api"};
-  std::vector<RunEntry>& runs = planned.state.runs;
-  const RunEntry followed = runs.back();
-  std::swap(runs.back(), runs.at(runs.size() - 2));  // the closing run is the last again
-  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
-  auto claims = planned.claims(planned.state);
-  CHECK(claims.check_lessons(followed, run.folder / "runs/2") == kNoSentences);
-  const bool needs_all = !is_waived && planned.state.version == kAllRepairsVersion;
-  const std::size_t refusals = is_early && (needs_all || change == "emptied") ? 1 : 0;
-  CHECK(claims.check_untested().size() == refusals);
-  planned.state.waivers.clear();
-  CHECK(claims.check_untested().size() == refusals + (is_waived ? 1 : 0));
-}
-
 TEST_CASE(
     "too many changes that a start's kill has missed prevent a pass, unless they are waived") {
   const bool is_waived = GENERATE(false, true);
@@ -1170,15 +1044,7 @@ TEST_CASE("a run that could not record a recovery's calls cannot hold a cell") {
   CHECK(injection() == InjectionStatus::Proven);  // its recovery gets no kills
   run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
   CHECK(injection() == InjectionStatus::NotTried);
-  CHECK(run.false_claims() == kNoSentences);
   CHECK(run.untried_recoveries() == kNoSentences);
-  auto& result = planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0)).result;
-  result.status = chaos::record::CellStatus::Exercised;
-  result.run_folder = "runs/2";
-  CHECK(run.false_claims().size() == 1);
-  planned.state.version = 6;
-  CHECK(run.false_claims() == kNoSentences);
-  CHECK(run.untried_recoveries() == Sentences{"api"});
 }
 
 TEST_CASE("files of the same name in two lasting folders are different points of a recovery") {
@@ -1215,11 +1081,6 @@ TEST_CASE("a pass must name the parts whose recovery has untried system calls") 
     run.file_call(at_s, "api", "rename", "/data/log", "", "restart-call", 1);
   CHECK(run.follow_ups().not_planned.size() == (is_named ? 1U : 0U));
   CHECK(run.untried_recoveries() == (is_named ? Sentences{"api"} : kNoSentences));
-  planned.state.version = 6;
-  const bool was_named = call == "seldom" || call == "repeated";
-  CHECK(run.untried_recoveries() == (was_named ? Sentences{"api"} : kNoSentences));
-  planned.state.version = 5;
-  CHECK(run.untried_recoveries() == kNoSentences);
 }
 
 TEST_CASE("a database's recovery gets no second kill") {
@@ -1229,7 +1090,6 @@ TEST_CASE("a database's recovery gets no second kill") {
   run.file_call(201, "store", "rename", "/data/control");
   run.file_call(201, "store", "fsync", "/data/table", "", "restart-limit");
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("a database whose recovery gets no kills is named, but no member of a quorum") {
@@ -1238,9 +1098,6 @@ TEST_CASE("a database whose recovery gets no kills is named, but no member of a 
   const std::string caveat =
       "kills at the system calls of the recovery of store: no work of their own was observed";
   CHECK(lists(planned.state.not_planned, caveat) == !signs);
-  chaos::evidence::Claims claims = planned.claims(planned.state);
-  REQUIRE(claims.check_cells() == kNoSentences);
-  CHECK(lists(claims.caveats().not_covered, caveat) == !signs);
 }
 
 TEST_CASE("a rename to a name that a recovery has just moved away is the second pass") {
@@ -1274,9 +1131,7 @@ TEST_CASE("files whose names differ in a digit are different points, unless the 
 }
 
 TEST_CASE("a waived part's rename after its start needs two recoveries, and none outside one") {
-  const bool is_waived = GENERATE(true, false);
-  Planned planned{with_repairs(is_waived)};
-  if (!is_waived) planned.state.version = kAllRepairsVersion;  // it has this rule for any part
+  Planned planned{with_repairs(true)};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
                                   "db.insert.answer.before/SIGKILL/sender"});
   for (std::int64_t rule = 0; rule < 3; ++rule) run.restart(rule, "api", 101 + 100 * rule);
@@ -1284,9 +1139,6 @@ TEST_CASE("a waived part's rename after its start needs two recoveries, and none
   const CellPlan once = run.follow_ups();
   CHECK(once.cells.empty());
   REQUIRE(once.not_planned.size() == 1);
-  chaos::evidence::Claims claims = planned.claims(planned.state);
-  CHECK(claims.check_lessons(planned.state.runs.back(), run.folder / "runs/2") == kNoSentences);
-  CHECK(claims.caveats().not_covered == once.not_planned);
   run.file_call(203, "api", "rename", "/data/log");
   const CellPlan twice = run.follow_ups();
   CHECK(twice.cells.size() == 2);
@@ -1304,19 +1156,17 @@ TEST_CASE("a waived part's rename after its start needs two recoveries, and none
 TEST_CASE("an unusual call gets a kill for ten seconds after the part is ready, or is named") {
   const bool is_waived = GENERATE(false, true);
   Planned planned{with_usual_sync(is_waived)};
-  planned.state.version = GENERATE(kAllRepairsVersion, kLateRepairsVersion, kExplorationVersion);
   const std::int64_t at_s = GENERATE(103, 112, 113);  // the first is before an operation succeeded
-  CAPTURE(is_waived, planned.state.version, at_s);
+  CAPTURE(is_waived, at_s);
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
   run.file_call(103, "api", "fsync", "/db");
   planned.add(run.follow_ups());
   run.file_call(at_s, "api", "fsync", "/index");
-  const bool applies = !is_waived && planned.state.version >= kLateRepairsVersion;
+  const bool applies = !is_waived;
   const bool gets_kill = applies && at_s < 113;
   const Sentences kill{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before"};
   CHECK(ids_in(run.follow_ups()) == (gets_kill ? kill : kNoSentences));
-  CHECK(run.false_claims().size() == (gets_kill ? 1U : 0U));
   planned.add(run.follow_ups());
   const bool is_named = at_s == (applies ? 113 : 103);
   CHECK(std::ranges::any_of(run.finished().not_planned, [](const std::string& one) {
@@ -1405,14 +1255,12 @@ TEST_CASE("a change after the part is ready prevents a pass until a kill meets i
 }
 
 TEST_CASE("a new change at a ninth call needs a kill, unless any operation may make it") {
-  const bool is_older = GENERATE(false, true);
   const std::string call = GENERATE("usual", "early", "unusual");
   const bool is_early = call == "early";
   const std::string synced = call == "unusual" ? "index" : "db";
   const std::string change = GENERATE("emptied", "shortened", "overwritten", "removed");
-  CAPTURE(is_older, call, change);
+  CAPTURE(call, change);
   Planned planned{with_usual_sync()};
-  if (is_older) planned.state.version = kLateRepairsVersion;
   const FollowedRun run(planned, {kKillAtPayment});
   const std::string path = "/" + synced, point = "api.fsync(" + synced + ").before";
   const auto repair = [&](std::int64_t rule) {
@@ -1424,7 +1272,7 @@ TEST_CASE("a new change at a ninth call needs a kill, unless any operation may m
     run.call_after(at_s, "fsync", path.c_str(), {{change, {"/state"}}, {"repeats", 1}});
   };
   repair(0);
-  const bool needs_kill = !is_older && (change == "emptied" || call != "usual");
+  const bool needs_kill = (change == "emptied" || call != "usual");
   const CellPlan plan = run.follow_ups();
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/" + point + " #12";
   REQUIRE(lists(ids_in(plan), id) == needs_kill);
@@ -1447,26 +1295,24 @@ TEST_CASE("a change that got no kill at a ninth call needs one at the next call 
   service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(log).before";
   Planned planned{service};
   const FollowedRun run(planned, {kKillAtPayment});
-  const bool lasts = GENERATE(false, true), is_older = GENERATE(false, true);
-  if (is_older) planned.state.version = kLateRepairsVersion;
+  const bool lasts = GENERATE(false, true);
   run.restart(0, "api", 101);
   for (const int repeats : GENERATE(std::vector{0, 1, 1, 1, 1, 1, 1, 1}, std::vector{0, 9}))
     run.file_call(105, "api", "fsync", "/log", "", "restart-call", repeats);
   run.call_after(105, "fsync", "/log", {{"overwritten", {"/state"}}, {"repeats", 1}});
   run.call_after(105, "fsync", "/db", {{"overwritten", lasts ? Sentences{"/state"} : Sentences{}}});
   planned.add(run.follow_ups());
-  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == (lasts && !is_older));
+  CHECK(std::ranges::any_of(run.finished().cells, prevents_a_pass) == lasts);
 }
 
 TEST_CASE("a change in place to each of two similar files gets a kill, or is named") {
-  const bool is_older = GENERATE(false, true), is_met = GENERATE(false, true);
+  const bool is_met = GENERATE(false, true);
   const std::string change = GENERATE("emptied", "shortened", "removed", "replaced");
   const std::string end = GENERATE("0", "0/state", "/state");
   const std::string first = "/shard-1" + end,
                     second = std::string(GENERATE("/shard-1", "/shard-2")) + end;
-  CAPTURE(is_older, is_met, change, second);
+  CAPTURE(is_met, change, second);
   Planned planned{with_usual_sync()};
-  if (is_older) planned.state.version = kLateRepairsVersion;
   const FollowedRun run(planned, {kKillAtPayment});
   if (change == "replaced") {
     for (const std::string& file : {first, second})
@@ -1481,8 +1327,7 @@ TEST_CASE("a change in place to each of two similar files gets a kill, or is nam
           {{change == "replaced" ? "shortened" : change, {file}}, {"repeats", repeats++}});
   };
   repair(0, {first, second});
-  const bool differs =
-      !is_older && second != first && (change == "emptied" || change == "shortened");
+  const bool differs = second != first && (change == "emptied" || change == "shortened");
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before";
   REQUIRE(ids_in(run.follow_ups()) == (differs ? Sentences{id, id + " #2"} : Sentences{id}));
   planned.add(run.follow_ups());
@@ -1505,10 +1350,9 @@ TEST_CASE("a change to an unrelated file with the same pattern needs a kill of i
                                                 {"a/data/x.db", "b/data/x.db"},
                                                 {"ba/data/x.db", "a/data/x.db"}}));
   const std::string change = GENERATE("emptied", "shortened", "overwritten", "removed");
-  const bool is_replaced = GENERATE(false, true), is_older = GENERATE(false, true);
-  CAPTURE(first, change, is_replaced, is_older);
+  const bool is_replaced = GENERATE(false, true);
+  CAPTURE(first, change, is_replaced);
   Planned planned{with_usual_sync()};
-  if (is_older) planned.state.version = kEachFileChangeVersion;
   const FollowedRun run(planned, {kKillAtPayment});
   const Sentences both{"/srv/" + first, "/srv/" + second};
   for (const std::string& file : is_replaced ? both : kNoSentences)
@@ -1524,8 +1368,7 @@ TEST_CASE("a change to an unrelated file with the same pattern needs a kill of i
   repair(1, {both.front()});
   run.restart(2, "api", 207, "SIGKILL", "api.fsync(db).before");
   const Cell last = run.finished().cells.back();
-  REQUIRE(prevents_a_pass(last) == !is_older);
-  if (is_older) return;
+  REQUIRE(prevents_a_pass(last));
   CHECK_THAT(last.result.id, Catch::Contains(change + " " + second.substr(0, 9)));
   repair(3, both);
   run.restart(4, "api", 407, "SIGKILL", "api.fsync(db).before");
@@ -1552,7 +1395,7 @@ TEST_CASE("an earlier change to one file does not stand for one to an unrelated 
 
 TEST_CASE("a kill meets a change of another run, even if their data folders differ") {
   const auto run_with = [](const Sentences& paths, bool is_hit) {
-    const FileChange change = FileNames({paths.begin(), paths.end()}, kUnrelatedFilesVersion)
+    const FileChange change = FileNames({paths.begin(), paths.end()})
                                   .with_names({.file = changed_file(paths[0])}, paths[0], true);
     const Repair repair{"api", "api.fsync(db).before", 1, change, unnumbered_path(paths[0])};
     RunRepairs run{{{repair, {{}, change, KillPlace::OwnPass}}}, {}, {}};
@@ -1771,16 +1614,14 @@ TEST_CASE("a lasting name with a UUID stays usual") {
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
 }
 
-TEST_CASE("the point of a recovery keeps a word of a UUID only in an earlier version") {
+TEST_CASE("the point of a recovery keeps no word of a UUID") {
   Planned planned{Service()};
-  const bool is_older = GENERATE(false, true);
-  if (is_older) planned.state.version = kAllRepairsVersion;
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
   run.file_call(101, "api", "rename", "/3f2504e0-beef-41d3-9a0c-0305e82c3301.db");
-  CHECK(ids_in(run.follow_ups()).at(0) == "node.pay.answer.before/SIGKILL twice/api/api.rename(*-" +
-                                              std::string(is_older ? "beef" : "*") +
-                                              "-*-*-*.db).before");
+  CHECK(ids_in(run.follow_ups()).at(0) ==
+        "node.pay.answer.before/SIGKILL twice/api/api.rename(*-"
+        "*-*-*-*.db).before");
 }
 
 TEST_CASE("only what a replica may have overwritten is met by a kill at another call") {
@@ -1790,9 +1631,7 @@ TEST_CASE("only what a replica may have overwritten is met by a kill at another 
   const FollowedRun run(planned, {kKillAtPayment});
   const std::string change = GENERATE("shortened", "overwritten");
   const bool is_late = GENERATE(false, true), is_shared = GENERATE(false, true);
-  const bool is_older = GENERATE(false, true) && !is_late;
-  if (is_older) planned.state.version = kAllRepairsVersion;
-  CAPTURE(change, is_late, is_shared, is_older);
+  CAPTURE(change, is_late, is_shared);
   run.file_call(50, "api", "fsync", "/shared");
   run.file_call(50, "store", "fsync", is_shared ? "/shared" : "/other/shared");
   run.restart(0, "api", 101);
@@ -1805,8 +1644,7 @@ TEST_CASE("only what a replica may have overwritten is met by a kill at another 
   run.restart(2, "api", 203, "SIGKILL", "api.rename(index).before");
   const std::string gap =
       "(missing)/kills at api.fsync(db).before in a recovery that has " + change + " shared";
-  CHECK(lists(ids_in({run.finished().cells, {}}), gap) ==
-        !(is_shared && !is_older && change == "overwritten"));
+  CHECK(lists(ids_in({run.finished().cells, {}}), gap) == !(is_shared && change == "overwritten"));
 }
 
 TEST_CASE("a shared file does not excuse the overwriting of an unrelated one with its pattern") {
@@ -2016,7 +1854,6 @@ TEST_CASE("a recovery with more system calls than are recorded prevents a pass")
   run.restart(0, "api", 101);
   run.file_call(101, "api", "fsync", "/data/last", "", "restart-limit");
   CHECK(std::ranges::any_of(run.follow_ups().cells, prevents_a_pass));
-  CHECK(run.false_claims().size() == 1);
 }
 
 TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass without one") {
@@ -2025,8 +1862,6 @@ TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass with
               "        spare: {listen: \"127.0.0.1:7\", to: \"127.0.0.1:6\"}\n");
   Planned planned{Service(text.c_str())};
   REQUIRE(std::ranges::none_of(planned.state.cells, prevents_a_pass));
-  CHECK(planned.claims(planned.state).check_cells() ==
-        Sentences{"something that a pass needs is left out: no message passed the tap spare"});
   const FollowedRun run(planned, {kKillAtPayment});
   CHECK(ids_in(run.follow_ups()) == Sentences{"(missing)/tap spare"});
   Sentences waivers;
@@ -2037,10 +1872,8 @@ TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass with
   CHECK(ids_in(plan) ==
         Sentences{"node.pay.answer.before/SIGKILL twice/sender/spare.update.answer.before",
                   "node.pay.answer.before/SIGKILL+lose/sender/spare.update.answer.before"});
-  CHECK(run.false_claims().size() == 2);
   planned.add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
@@ -2132,7 +1965,7 @@ TEST_CASE("a provoked call that a kill alone missed is tried after the kill's se
   }
 }
 
-TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but not in version 2") {
+TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part") {
   Service service;
   service.seen.steps.at(3).hand_over = true;
   Sentences stopped = ids_in(service.plan());
@@ -2142,13 +1975,6 @@ TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but 
                              "node.pay.request.before/SIGTERM/sender",
                              "node.pay.answer.before/SIGTERM/sender", "(any time)/SIGTERM/api",
                              "(any time)/SIGTERM/store"});
-  const auto older_allows_it = [](const std::string& more) {
-    const Service older((kPayouts + more).c_str());
-    const auto scope = chaos::experiment::explore_scope(older.file).value();
-    return chaos::experiment::scope_of_version(scope, older.file, 2).allows("SIGTERM");
-  };
-  CHECK_FALSE(older_allows_it(""));
-  CHECK(older_allows_it("    explore: {also: [SIGTERM]}\n"));
 }
 
 TEST_CASE("a system with a leader has cells for the leader and for a follower") {
@@ -2159,7 +1985,6 @@ TEST_CASE("a system with a leader has cells for the leader and for a follower") 
   CHECK(kill.at("target") == "follower");
   CHECK(rules_of(planned.service.plan(), "(any time)/SIGSTOP/(leader)").at(0).at("target") ==
         "leader");
-  CHECK(planned.unnoticed_removals() == kNoSentences);
 }
 
 TEST_CASE("the headline of a pass names what an approval or `parts` has left out") {
@@ -2217,7 +2042,7 @@ TEST_CASE("the threshold is probed with dead and with silent peers, or said to b
     verdict.claims = claims;
     std::string untested = service.workload.untested;
     for (const Cell& cell : service.plan().cells)
-      update_untested(service.workload, cell, verdict, kExplorationVersion, untested);
+      update_untested(service.workload, cell, verdict, untested);
     return untested;
   };
   const std::string id = "threshold-of-every-member";
@@ -2291,7 +2116,7 @@ TEST_CASE("planned cells are read back from explore.json with the same rules and
   }
 }
 
-TEST_CASE("every plan has the cells that verify requires, with true labels") {
+TEST_CASE("verify accepts the scope and the labels of every plan") {
   const std::string file = GENERATE(from_range(explored_files()));
   Service service(file.c_str());
   const std::uint64_t seed = GENERATE(range(1U, 25U, roulette::test::kSampleStep));
@@ -2310,338 +2135,12 @@ TEST_CASE("the time after the cells of a payout run does not depend on the file'
   CHECK(workload_cells(service.file).watch_s == Approx(10 + 10));  // the hold, and the watch
 }
 
-TEST_CASE("verify notices the removal of any cell") {
-  const std::string file = GENERATE(from_range(explored_files()));
-  CAPTURE(file);
-  const Planned planned{Service(file.c_str())};
-  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
-  CHECK(planned.unnoticed_removals() == kNoSentences);
-}
-
-TEST_CASE("verify notices the removal of any cell, whatever was observed") {
-  const std::string file = GENERATE(from_range(explored_files()));
-  Service service(file.c_str());
-  int passes = 0;
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    CAPTURE(file, seed);
-    service.seen = random_observation(seed, *service.file.system);
-    const Planned planned(service);
-    if (verdict_of(planned.state) != chaos::judge::VerdictKind::Pass) continue;
-    ++passes;
-    CHECK(planned.unnoticed_removals() == kNoSentences);
-    if (roulette::test::kSanitized) break;
-  }
-  CHECK(passes > 0);
-}
-
-TEST_CASE("verify notices a delay, a cut or a fault of the chain that was shortened") {
-  const std::string file = GENERATE(from_range(explored_files()));
-  const Planned planned{Service(file.c_str())};
-  std::size_t shortened = 0;
-  for (std::size_t i = 0; i < planned.state.cells.size(); ++i) {
-    Exploration doctored = planned.state;
-    CellRule& rule = doctored.cells[i].rules.at(0);
-    if (!lists({"delay", "partition", "inbound-partition", "black-hole", "hold-blocks", "evict",
-                "reorganise", "lag"},
-               rule.kind))
-      continue;
-    ++shortened;
-    CAPTURE(file, doctored.cells[i].result.id);
-    rule.parameters.at(rule.kind == "delay" ? kDelayMs : kForMs) = 1;
-    const auto lacking = [&] {
-      const auto scope = chaos::experiment::scope_of_version(planned.scope, planned.service.file,
-                                                             doctored.version);
-      return chaos::evidence::RequiredCells(doctored, planned.service.file, scope,
-                                            planned.service.workload)
-          .lacking();
-    };
-    CHECK_FALSE(lacking().empty());
-    doctored.version = 2;
-    CHECK(lacking() == kNoSentences);
-  }
-  CHECK(shortened > 0);
-}
-
-TEST_CASE("verify requires an outage at each tap of a payout service, from version 4 on") {
-  const Planned planned{Service()};
-  const std::string id = GENERATE("node.pay.answer.before/connection-reset",
-                                  "db.update.request.before/connection-reset");
-  Exploration doctored = planned.state;
-  std::uint32_t& for_ms =
-      doctored.cells.at(cells_named(doctored, {id}).at(0)).rules.at(0).parameters.at(kForMs);
-  CHECK(for_ms == planned.scope.pause_ms);
-  --for_ms;
-  const auto lacking = [&] {
-    return chaos::evidence::RequiredCells(doctored, planned.service.file, planned.scope,
-                                          planned.service.workload)
-        .lacking();
-  };
-  CHECK(lacking().size() == 1);
-  doctored.version = 3;
-  CHECK(lacking() == kNoSentences);
-}
-
 TEST_CASE("a pass says that no block was lost, unless the file requests that") {
-  const auto untested = [](const std::string& more, std::uint64_t version) {
+  const auto untested = [](const std::string& more) {
     const Planned planned{Service((kPayouts + more).c_str())};
-    return first_untested(planned.service.workload, planned.scope, version);
+    return first_untested(planned.service.workload, planned.scope);
   };
-  CHECK(untested("", 4) == untested("", 3) + "; lost blocks not tested");
-  CHECK(untested("    explore: {also: [orphan]}\n", 4) == untested("", 3));
-}
-
-TEST_CASE("verify notices a downtime, a probe or an eviction after a kill that was shortened") {
-  const std::string signers = kSigners + std::string("    blast_radius: {signers: 2}\n");
-  const bool signs = GENERATE(false, true);
-  const Planned planned{Service(signs ? signers.c_str() : kPayouts)};
-  const auto lacking = [&](const Exploration& of) {
-    const auto scope =
-        chaos::experiment::scope_of_version(planned.scope, planned.service.file, of.version);
-    return chaos::evidence::RequiredCells(of, planned.service.file, scope, planned.service.workload)
-        .lacking();
-  };
-  CHECK(lacking(planned.state) == kNoSentences);
-  std::size_t shortened = 0;
-  for (std::size_t i = 0; i < planned.state.cells.size(); ++i) {
-    const CellRules& rules = planned.state.cells[i].rules;
-    for (std::size_t j = 0; j < rules.size() && (signs || has_fault_in_recovery(rules)); ++j) {
-      Exploration doctored = planned.state;
-      CellRule& rule = doctored.cells[i].rules[j];
-      // A confirmation keeps the victim down for as long as it needs.
-      if (rule.kind == "SIGKILL" && rules.back().kind != "confirm") --rule.recover->after_ms;
-      if (rule.kind == "evict") --rule.parameters.at(kForMs);
-      if (rule.kind == "threshold-enforced") --rule.parameters.at("hold_ms");
-      if (rule == rules[j]) continue;
-      ++shortened;
-      CAPTURE(doctored.cells[i].result.id, j);
-      CHECK_FALSE(lacking(doctored).empty());
-      doctored.version = 2;
-      CHECK(lacking(doctored) == kNoSentences);
-    }
-  }
-  CHECK(shortened >= 2);
-}
-
-TEST_CASE("verify notices a second kill of a member that was shortened") {
-  Planned planned{Service(kSigners)};
-  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
-  const std::vector<Step> recovery{step_of("node.find", StepKind::Answer)};
-  planned.add(planned.service.second_faults(first, recovery));
-  const auto lacking = [&] {
-    return chaos::evidence::RequiredCells(planned.state, planned.service.file, planned.scope,
-                                          planned.service.workload)
-        .lacking_in(recovery, first);
-  };
-  CHECK(lacking() == kNoSentences);
-  for (Cell& cell : planned.state.cells) {
-    CellRule& last = cell.rules.back();
-    if (last.during_recovery && last.recover) --last.recover->after_ms;
-  }
-  CHECK(lacking().size() == 1);
-}
-
-TEST_CASE("verify requires the second faults at each point of a recovery") {
-  Planned planned{Service()};
-  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
-  std::vector<Step> recovery{step_of("db.claim", StepKind::Answer)};
-  const int lookups = GENERATE(1, 12);
-  for (int i = 0; i < lookups; ++i)
-    recovery.push_back(step_of("node.find" + std::to_string(i), StepKind::Answer));
-  const CellPlan second = planned.service.second_faults(first, recovery);
-  REQUIRE(second.cells.size() == (lookups == 1 ? 3 : 25));
-  planned.add(second);
-  const auto lacking = [&](const Exploration& exploration) {
-    const chaos::evidence::RequiredCells required(exploration, planned.service.file, planned.scope,
-                                                  planned.service.workload);
-    REQUIRE(required.needs_second_faults(first));
-    return required.lacking_in(recovery, first);
-  };
-  CHECK(lacking(planned.state).empty());
-  for (const Cell& cell : second.cells)
-    CHECK_FALSE(lacking(planned.without(cell.result.id)).empty());
-  if (lookups == 1) return;
-  Exploration at_eight_points = planned.state;
-  at_eight_points.cells.resize(planned.state.cells.size() - second.cells.size() + 16);
-  CHECK(lacking(at_eight_points).size() == 9);
-  at_eight_points.version = 3;
-  CHECK(lacking(at_eight_points) == kNoSentences);
-}
-
-TEST_CASE("verify notices the removal of any cell of a plug-in's kind, at each site") {
-  using enum Site;
-  const Site site =
-      GENERATE(Sender, AfterEffect, Receiver, Request, Change, Answer, Wait, SlowCall, Dependency,
-               AnyTime, Bystander, Sync, TimedSync, EarlyPromise, LastPromise, Data, Member,
-               Workload, Client, EffectAnswer, EffectRequest, Cut);
-  std::size_t removed = 0;
-  for (const std::string& file : explored_files()) {
-    CAPTURE(site, file);
-    Service service(file.c_str());
-    if (site == Dependency) service.workload.dependencies = {"store"};
-    if (site == Sync) service.seen.steps.push_back(sync_of("store"));
-    if (site == TimedSync) service.seen.background.push_back(sync_of("store"));
-    service.workload.kinds = {{"own", {site}, plug_in_cell}};
-    chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
-    scope.kinds = {"own"};
-    Exploration state;
-    state.observation = service.seen;
-    state.cells = plan_cells(service.file, scope, service.workload, service.seen).cells;
-    if (std::ranges::any_of(state.cells, prevents_a_pass)) continue;  // a signer has no chain
-    const auto lacking = [&](const Exploration& of) {
-      return chaos::evidence::RequiredCells(of, service.file, scope, service.workload).lacking();
-    };
-    CHECK(lacking(state) == kNoSentences);
-    for (std::ptrdiff_t i = 0; i < std::ssize(state.cells); ++i, ++removed) {
-      Exploration doctored = state;
-      doctored.cells.erase(doctored.cells.begin() + i);
-      CHECK(lacking(doctored).size() == 1);
-    }
-  }
-  CHECK(removed > 0);
-}
-
-TEST_CASE("verify requires the second fault of a plug-in's kind") {
-  Service service;
-  service.workload.kinds = {{"own", {Site::Recovery}, plug_in_cell}};
-  chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
-  scope.kinds = {"own"};
-  const Cell first = cell_of(service.plan(), kKillAtPayment);
-  const std::vector<Step> recovery{step_of("node.find", StepKind::Answer)};
-  Exploration state;
-  state.observation = service.seen;
-  const chaos::evidence::RequiredCells required(state, service.file, scope, service.workload);
-  CHECK(required.lacking_in(recovery, first) ==
-        Sentences{"no cell has delay at node.find.answer.before during the recovery from " +
-                  first.result.id});
-  state.cells =
-      plan_second_faults(service.file, scope, service.workload, service.seen, first, recovery)
-          .cells;
-  CHECK(required.lacking_in(recovery, first).empty());
-}
-
-TEST_CASE("verify does not ask the planner for the cells of a built-in kind") {
-  const std::string file = GENERATE(from_range(explored_files()));
-  Service service(file.c_str());
-  chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
-  scope.kinds.clear();
-  Sentences asked;
-  std::vector<ExploredKind> copies;
-  for (const ExploredKind* kind : explored_kinds(service.workload)) {
-    scope.kinds.push_back(kind->name);
-    copies.push_back(*kind);
-    copies.back().cell = [&asked](const PlanContext&, const Situation& at) {
-      asked.push_back(at.aim.kind);
-      return std::optional<CellDraft>();
-    };
-  }
-  service.workload.kinds = copies;
-  if (GENERATE(false, true)) scope.parts = {"api"};  // no probe is possible then
-  Exploration state;
-  state.observation = service.seen;
-  const chaos::evidence::RequiredCells required(state, service.file, scope, service.workload);
-  CHECK_FALSE(required.lacking().empty());
-  CHECK(asked == kNoSentences);
-}
-
-TEST_CASE("verify requires an overtaking at the effect and before a hand-over") {
-  Service service;
-  service.seen.steps.at(2).hand_over = service.seen.steps.at(3).hand_over = true;
-  CHECK(required_of(service, "overtake") ==
-        Sentences{"no cell has overtake for db at db.claim.request.before",
-                  "no cell has overtake for node at node.pay.request.before",
-                  "no cell has overtake for node at node.pay.answer.before"});
-  service.seen.steps.at(2).incidental = true;
-  CHECK(required_of(service, "overtake").size() == 2);
-}
-
-TEST_CASE("verify requires errors at effects, hand-overs and commits, if the tap can give them") {
-  Service service;
-  std::vector<Step>& steps = service.seen.steps;
-  CHECK(required_of(service, "error-answer") == kNoSentences);
-  for (Step& step : steps) step.errors = {"unavailable"};
-  steps.at(2).hand_over = steps.at(3).hand_over = true;
-  steps.at(4).errors = {"unavailable", "rejection"};
-  steps.at(6).errors = {"abort"};
-  CHECK(required_of(service, "error-answer") ==
-        Sentences{"no cell has error-answer for db at db.claim.request.before",
-                  "no cell has error-answer for node at node.pay.request.before",
-                  "no cell has error-answer for node at node.pay.answer.before",
-                  "no cell has error-answer for db at db.update.request.before"});
-  CHECK(required_of(service, "reject-broadcast") ==
-        Sentences{"no cell has reject-broadcast for node at node.pay.request.before"});
-  steps.at(6).incidental = true;
-  CHECK(required_of(service, "error-answer").size() == 3);
-  steps.at(2).irreversible = true;
-  CHECK(required_of(service, "reject-broadcast") == kNoSentences);
-}
-
-TEST_CASE("verify requires a confirmation only after the last broadcast") {
-  Service service;
-  service.seen.steps.at(2).irreversible = service.seen.steps.at(3).irreversible = true;
-  const std::string stop = "SIGKILL for the sender at node.pay.answer.before";
-  CHECK(required_of(service, "confirm") == Sentences{"no cell has " + stop + ", and then confirm"});
-}
-
-TEST_CASE("verify requires a rolling restart of two or more parts that send") {
-  Service service;
-  CHECK(required_of(service, "rolling-restart") == kNoSentences);  // `store` only answers
-  service.seen.background = {step_of("node.find", StepKind::Request)};
-  service.seen.background.front().senders = {"store"};
-  const Sentences from_store{"no cell has rolling-restart for store"};
-  CHECK(required_of(service, "rolling-restart") == from_store);
-  CHECK(required_of(Service(kSigners), "rolling-restart") == from_store);
-  const std::string skipping = kSigners + std::string("    explore: {skip: [SIGTERM]}\n");
-  CHECK(required_of(Service(skipping.c_str()), "rolling-restart") == kNoSentences);
-}
-
-TEST_CASE("a poll with the trigger of the effect does not stand for the effect's cells") {
-  CHECK(Planned(polling_service()).unnoticed_removals() == kNoSentences);
-}
-
-TEST_CASE("no rank excuses the second faults of a kill that has the trigger of the effect") {
-  Planned planned(polling_service());
-  const CellPlan plan = planned.service.plan();
-  const bool poll_recovers_more = GENERATE(false, true), poll_ranks_higher = GENERATE(false, true);
-  for (Cell& cell : planned.state.cells)
-    cell.danger = (cell.result.id == kKillAtPoll) == poll_ranks_higher ? 1000 : 1;
-  const Cell less = cell_of(plan, poll_recovers_more ? kKillAtPayment : kKillAtPoll);
-  const Cell more = cell_of(plan, poll_recovers_more ? kKillAtPoll : kKillAtPayment);
-  const std::vector<Step> claim{step_of("db.claim", StepKind::Answer)};
-  const std::vector<Step> lookup{claim.front(), step_of("node.find", StepKind::Answer)};
-  // How many claims are false, and how many reasons there are against the pass.
-  using Counts = std::pair<std::size_t, std::size_t>;
-  const auto objections = [&] {
-    chaos::evidence::Claims claims = planned.claims(planned.state);
-    claims.take_recovery(less, claim);
-    claims.take_recovery(more, lookup);
-    const std::size_t false_claims = claims.check_recoveries().size();
-    return Counts{false_claims, claims.caveats().against_pass.size()};
-  };
-  const auto follow = [&](const Cell& first, const std::vector<Step>& recovery) {
-    REQUIRE(has_second_faults(planned.service.workload, planned.service.seen, first));
-    planned.add(planned.service.second_faults(first, recovery));
-  };
-  CHECK(objections() == Counts{4, 0});
-  follow(less, claim);
-  CHECK(objections() == Counts{0, 2});
-  follow(more, lookup);
-  CHECK(objections() == Counts{0, 0});
-  CHECK(planned.state.cells.size() == plan.cells.size() + 3);
-}
-
-TEST_CASE("the second faults of one recovery do not count towards the eight of another") {
-  Planned planned(polling_service());
-  const CellPlan plan = planned.service.plan();
-  const Cell payment = cell_of(plan, kKillAtPayment), poll = cell_of(plan, kKillAtPoll);
-  std::vector<Step> lookups(8);
-  for (std::size_t i = 0; i < lookups.size(); ++i)
-    lookups[i] = step_of("node.find" + std::to_string(i), StepKind::Answer);
-  planned.add(planned.service.second_faults(poll, lookups));
-  planned.state.version = 3;
-  const chaos::evidence::RequiredCells required(planned.state, planned.service.file, planned.scope,
-                                                planned.service.workload);
-  CHECK(required.lacking_in(lookups, poll).empty());
-  CHECK(required.lacking_in({step_of("node.resend", StepKind::Answer)}, payment).size() == 2);
+  CHECK(untested("") == untested("    explore: {also: [orphan]}\n") + "; lost blocks not tested");
 }
 
 TEST_CASE("errors are planned at effects and commits, where the tap could give them") {
@@ -2668,29 +2167,8 @@ TEST_CASE("errors are planned at effects and commits, where the tap could give t
   CHECK(parse_observation(observation_json(service.seen)).value() == service.seen);
   const Planned planned(service);
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
-  CHECK_FALSE(planned.claims(planned.without("node.pay.request.before/error-answer"))
-                  .check_cells()
-                  .empty());
   steps.at(2).irreversible = true;
   CHECK_FALSE(lists(planned_errors(), "node.pay.request.before/reject-broadcast"));
-}
-
-TEST_CASE("to claim version 1 removes network cells only openly, and only all of them") {
-  Planned planned{Service()};
-  planned.state.version = 1;
-  const std::string reset = "node.pay.answer.before/connection-reset";
-  CHECK(lists(planned.claims(planned.state).check_cells(),
-              "it claims version 1, which is older than the fault of cell " + reset));
-  const auto old_scope =
-      chaos::experiment::scope_of_version(planned.scope, planned.service.file, 1);
-  std::erase_if(planned.state.cells,
-                [&](const Cell& cell) { return !old_scope.allows(kind_of(cell.rules)); });
-  chaos::evidence::Claims claims = planned.claims(planned.state);
-  CHECK(claims.check_cells() == kNoSentences);
-  CHECK(claims.caveats().not_covered.back() ==
-        "faults of the kinds partition, inbound-partition, black-hole, connection-reset: version 1 "
-        "of explore.json has none");
-  CHECK_THAT(claims.caveats().not_checked.back(), Catch::Contains("began with version 1"));
 }
 
 TEST_CASE("the id of an exploration fits no other file and no older version") {
@@ -2711,21 +2189,17 @@ TEST_CASE("the id of an exploration fits no other file and no older version") {
   }
   SECTION("an older version") {
     state.version = GENERATE(1U, 2U);
+    state.older.emplace();
     check_id_does_not_fit();
   }
 }
 
-TEST_CASE("to remove what the observation could not see gives no pass") {
+TEST_CASE("a tap that the observation could not see prevents a pass") {
   Service service;
   std::erase_if(service.seen.steps, [](const Step& step) { return step.via == "db"; });
   const Planned planned(service);
-  chaos::evidence::Claims honest = planned.claims(planned.state);
-  CHECK(honest.check_cells().empty());
-  CHECK(lists(honest.caveats().not_covered, "no message passed the tap db"));
-  const Exploration doctored = planned.without("(missing)/tap db");
-  REQUIRE(verdict_of(doctored) == chaos::judge::VerdictKind::Pass);
-  CHECK(planned.claims(doctored).check_cells() ==
-        Sentences{"something that a pass needs is left out: no message passed the tap db"});
+  CHECK(prevents_a_pass(cell_of(service.plan(), "(missing)/tap db")));
+  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
 }
 
 TEST_CASE("a tap without operations allows a pass only if it is listed and a procedure uses it") {
@@ -2743,8 +2217,6 @@ TEST_CASE("a tap without operations allows a pass only if it is listed and a pro
   planned.add(first);
   // The service may bypass a tap that the file does not list, whatever the procedure does.
   CHECK((verdict_of(planned.state) == chaos::judge::VerdictKind::Pass) == is_listed);
-  if (!is_listed) planned.state = planned.without("(missing)/tap db");
-  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
   const auto has_gap_after_procedure = [&] {
     RunEntry run = planned.state.runs.front();
     run.cells = {first.cells.front().result.id};
@@ -2755,19 +2227,14 @@ TEST_CASE("a tap without operations allows a pass only if it is listed and a pro
         more.cells, [](const Cell& cell) { return cell.result.id == "(missing)/tap db"; });
   };
   CHECK(has_gap_after_procedure());
-  CHECK(planned.claims(planned.state).check_cells() ==
-        Sentences{"something that a pass needs is left out: no message passed the tap db"});
 
   CellRule loss{.kind = "lose-request", .target = {TargetKind::Tap, "db"}};
   loss.trigger = CellTrigger{.point = "db.rotate.request.before"};
   loss.during_recovery = true;
   planned.add({{labelled_cell("", {}, {first.cells.front().rules.front(), loss})}, {}});
   CHECK(has_gap_after_procedure() == !is_listed);
-  chaos::evidence::Claims claims = planned.claims(planned.state);
-  CHECK(claims.check_cells().empty() == is_listed);
   const std::string caveat =
       "faults of operations that bypass the taps db: listed under `explore.procedure_taps`";
-  CHECK(lists(claims.caveats().not_covered, caveat) == is_listed);
   CHECK(lists(planned.state.not_planned, caveat) == is_listed);
   Sentences waivers;
   waive_untapped(service.file, planned.scope, waivers);
@@ -2790,8 +2257,6 @@ TEST_CASE("a hand-over whose sender is not a part prevents a pass") {
   const Planned planned(service);
   CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
-  const Exploration doctored = planned.without("(missing)/a crash at a hand-over");
-  CHECK(planned.claims(doctored).check_cells().size() == 1);
 }
 
 TEST_CASE("a probe without evidence is a lasting doubt only if its cause is one") {
@@ -2827,8 +2292,8 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().not_covered == Sentences{doubt});
   }
-  SECTION("version 1 had no such cell, so it is authentic, but its pass is not confirmed") {
-    planned.state.version = 1;
+  SECTION("an older one is authentic, but its pass is not confirmed") {
+    planned.state.older = OlderFormat{true};
     chaos::evidence::Claims claims = planned.claims(planned.state);
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().against_pass == Sentences{doubt});
@@ -2853,8 +2318,10 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
     doubts.push_back(GENERATE(Finding("paid-after-refusal"), Finding("run-problem")));
     CHECK(planned.claims(planned.state).check_doubts(1, verdict).size() == 1);
-    verdict.rules = chaos::judge::kNonceRules;  // as it was stored
-    CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
+    verdict.older = {4, verdict.verdict, verdict.verdict};
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    CHECK(claims.check_doubts(1, verdict).empty());
+    CHECK(claims.caveats().against_pass.size() == 1);
   }
   SECTION("the operator's stop does not excuse an order that was overdue by then") {
     std::vector<chaos::judge::Finding>& doubts = verdict.findings.inconclusive;
@@ -2878,6 +2345,24 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().against_pass.empty() == by_operator);
   }
+}
+
+TEST_CASE("an older pass is not confirmed if a cell has not held, or a run hides a violation") {
+  using chaos::judge::VerdictKind;
+  Planned planned{Service()};
+  planned.state.older = OlderFormat{true};
+  const std::string how = GENERATE("honest", "untried cell", "violation");
+  CAPTURE(how);
+  if (how == "untried cell")
+    planned.state.cells[0].result.status = chaos::record::CellStatus::NotRun;
+  chaos::judge::Verdict verdict;
+  verdict.verdict = how == "violation" ? VerdictKind::Fail : VerdictKind::Pass;
+  verdict.older = {4, VerdictKind::Pass, verdict.verdict};
+  verdict.reasons = {"an order was paid twice"};
+  chaos::evidence::Claims claims = planned.claims(planned.state);
+  CHECK(claims.check_cells() == kNoSentences);
+  CHECK(claims.check_doubts(0, verdict) == kNoSentences);
+  CHECK(claims.caveats().against_pass.empty() == (how == "honest"));
 }
 
 TEST_CASE("verify requires a closing run that restarts each part which keeps running") {
@@ -2904,7 +2389,7 @@ TEST_CASE("verify requires a closing run without faults to outlast the service's
 
 TEST_CASE("verify refuses a pass with other waivers than those of its runs") {
   Planned planned{Service()};
-  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
+  planned.state.untested = first_untested(planned.service.workload, planned.scope);
   CHECK(planned.claims(planned.state).check_untested() == kNoSentences);
   planned.state.waivers = {"starvation-ruled-out"};
   CHECK(planned.claims(planned.state).check_untested().size() == 1);

@@ -1,6 +1,8 @@
 // Which exploration a call continues, and what it says when it starts a new one.
 #include "chaos/explore/strategy/explore_folder.h"
 
+#include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <sstream>
 #include <string>
@@ -78,6 +80,23 @@ TEST_CASE("a new exploration names the unfinished one that it does not continue,
     CHECK(open_and_plan(file, options).printed == line + "it has another seed\n");
     --file.seed;
     CHECK(open_and_plan(file, options).path == first.path);
+  }
+  SECTION("an earlier release began it, and it stays as it is") {
+    Exploration old = read_exploration(first.path).value();
+    const std::filesystem::path folder = first.path;
+    if (GENERATE(false, true)) {
+      old.version = kExplorationVersion - 1;
+    } else {
+      old.runs.push_back({"runs/1", Purpose::Observe, {}, "pass", "", 0, 0});
+      std::filesystem::create_directories(folder / "runs/1");
+      std::ofstream(folder / "runs/1/verdict.json")
+          << "{\n  \"rules\": 4,\n  \"verdict\": \"pass\",\n  \"invariants\": []\n}\n";
+    }
+    std::ofstream(folder / kExplorationFile) << exploration_json(old);
+    const OpenedExploration second = open_and_plan(file, options);
+    CHECK(second.path != first.path);
+    CHECK_THAT(second.printed, Catch::Contains("is not continued: an earlier release began it"));
+    CHECK(exploration_json(read_exploration(folder).value()) == exploration_json(old));
   }
   SECTION("one with nothing left to try is named only for its own file and seed") {
     CHECK(open_and_plan(file, options, kMostAttempts).path == first.path);

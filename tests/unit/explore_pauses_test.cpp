@@ -36,9 +36,6 @@ TEST_CASE("a kill that stops all signing for longer than the pauses makes them l
   const CellPlan plan = run.follow_ups();
   CHECK(plan.cells.empty() == (signed_s == 103));
   for (const Cell& cell : plan.cells) CHECK(duration_ms(cell.rules.front()) == 20'000);
-  CHECK(run.false_claims().empty() == (signed_s == 103));
-  planned.state.version = 4;
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("pauses outlast the time for which a kill stalled an order, or there is no pass") {
@@ -50,7 +47,6 @@ TEST_CASE("pauses outlast the time for which a kill stalled an order, or there i
             {{"record", "arrival"}, {"key", "a"}, {"absent_us", seconds(100 + stalled_s).us}});
   const CellPlan plan = run.follow_ups();
   CHECK(plan.cells.empty() == (stalled_s == 2));
-  CHECK(run.false_claims().empty() == (stalled_s == 2));
   if (plan.cells.empty()) return;
   CHECK(duration_ms(cell_of(plan, "db.claim.answer.before/SIGSTOP/sender/39000ms").rules.at(0)) ==
         39'000);
@@ -58,7 +54,6 @@ TEST_CASE("pauses outlast the time for which a kill stalled an order, or there i
   CHECK(ids_in(run.follow_ups()) == Sentences{"(missing)/pauses that outlast a lease"});
   Search(planned.state, planned.service.workload).add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("a pause before the acceptance outlasts two retries if a replica may take them") {
@@ -119,36 +114,6 @@ TEST_CASE("the retries of a pause follow the lease, and a takeover makes them ne
   const Sentences ids = ids_in(run.follow_ups());
   CHECK(lists(ids, "node.pay.answer.before/SIGSTOP/sender/27000ms"));
   CHECK(lists(ids, id + "/27000ms") == (ended_by == "limit"));
-}
-
-TEST_CASE("verify refuses a pass without the pauses that outlast the client's retries") {
-  Service service;
-  service.seen.accepted_ms = 1000;
-  Planned planned{service};
-  const std::string how = GENERATE("missing", "older", "planned", "takeover", "later lease");
-  CAPTURE(how);
-  if (how == "older") planned.state.version = kEachFileChangeVersion;
-  const FollowedRun run(
-      planned, {"db.claim.answer.before/SIGKILL/sender", "db.claim.answer.before/SIGSTOP/sender"});
-  const RunEntry followed = planned.state.runs.back();
-  if (how == "planned" || how == "later lease") planned.add(run.follow_ups());
-  if (how == "takeover")
-    run.write("faults.ndjson",
-              {{"rule", 1}, {"fired", true}, {"proof", {{"seen", {{"ended_by", how}}}}}});
-  if (how == "later lease") {
-    run.write("history.ndjson", {{"intent", "new"}, {"key", "a"}, {"t_us", seconds(99).us}});
-    run.write("state/payments.ndjson",
-              {{"record", "arrival"}, {"key", "a"}, {"absent_us", seconds(105).us}});
-  }
-  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
-  std::vector<RunEntry>& runs = planned.state.runs;
-  std::swap(runs.back(), runs.at(runs.size() - 2));  // the closing run is the last again
-  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
-  auto claims = planned.claims(planned.state);
-  REQUIRE(claims.check_lessons(followed, run.folder / "runs/2") == kNoSentences);
-  CHECK(lists(claims.check_untested(),
-              "it passes without a pause that outlasts the client's retries at "
-              "db.claim.answer.before") == (how == "missing" || how == "later lease"));
 }
 
 namespace {
@@ -296,16 +261,15 @@ TEST_CASE("a pause in which no retry got a result is named, and repeated beyond 
 }
 
 TEST_CASE("a pause without a result is only named if no longer one is due") {
-  const std::string why = GENERATE("database", "the file's length", "older");
+  const std::string why = GENERATE("database", "the file's length");
   CAPTURE(why);
   Service service = with_idle_standby();
   if (why == "database") service.seen.steps.front().receivers = {"store"};
   RetriedPauses pauses(service, {"db.claim"});
   pauses.unanswered_pause(0);
   if (why == "the file's length") pauses.planned.scope.takeover_pause_ms = 22'000;
-  if (why == "older") pauses.planned.state.version = kUnrelatedFilesVersion;
   CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
-  CHECK(pauses.named().untried_takeovers.size() == (why == "older" ? 0 : 1));
+  CHECK(pauses.named().untried_takeovers.size() == 1);
 }
 
 TEST_CASE("the file, or else a replicated sender, calls for a pause beyond a failover") {
@@ -373,8 +337,6 @@ TEST_CASE("a pause that stops all signing is repeated if another part may take o
   CHECK(ids_in(pauses.run->follow_ups()) ==
         (is_due ? RetriedPauses::pauses_at({"db.claim"}, for_s) : kNoSentences));
   CHECK(pauses.named().untried_takeovers.size() == (is_due ? 1 : 0));
-  pauses.planned.state.version = kUntriedTakeoversVersion;
-  CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
 }
 
 TEST_CASE("a takeover from one part says nothing about another part's step with that trigger") {
@@ -440,9 +402,6 @@ TEST_CASE("a spare instance's pause at any time outlasts the outage that the fil
   const std::size_t cell = cells_named(planned.state, {"(any time)/SIGSTOP/store"}).at(0);
   CellRule& pause = planned.state.cells.at(cell).rules.front();
   CHECK(duration_ms(pause) == (is_long ? 20'000 : planned.scope.pause_ms));
-  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
-  pause = signal_rule(pause, chaos::targets::RecoverHow::Continue, planned.scope.pause_ms);
-  CHECK(planned.claims(planned.state).check_cells().size() == (is_long ? 1 : 0));
 }
 
 TEST_CASE("a pass names a spare's pause that is shortened, or that may have hit an idle replica") {
@@ -461,12 +420,6 @@ TEST_CASE("a pass names a spare's pause that is shortened, or that may have hit 
         (is_shortened || may_be_idle ? Sentences{"(any time)"} : kNoSentences));
   CHECK(mentions(named.not_planned, kShortened) == is_shortened);
   CHECK(mentions(named.not_planned, "the active replica of store") == may_be_idle);
-  auto claims = pauses.planned.claims(pauses.planned.state);
-  CHECK(lists(claims.check_untested(), "`untried_takeovers` is not what its runs leave out") ==
-        (is_shortened || may_be_idle));
-  CHECK(mentions(claims.caveats().not_covered, "the active replica of store") == may_be_idle);
-  pauses.planned.state.version = kTakeoverPausesVersion;
-  CHECK(pauses.named().untried_takeovers == kNoSentences);
 }
 
 TEST_CASE("only a pause at a call that idle replicas do not make is sure to hit the active one") {
@@ -494,16 +447,7 @@ TEST_CASE("a spare member's pause at any time outlasts the outage that the file 
   CellRule& pause = planned.state.cells.at(cells_named(planned.state, {id}).at(0)).rules.front();
   CHECK(duration_ms(pause) == for_ms);
   CHECK(mentions(planned.state.not_planned, kShortened) == !more.empty());
-  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
-  if (!more.empty()) planned.state.untried_takeovers = {"(any time)"};
-  auto claims = planned.claims(planned.state);
-  CHECK(claims.check_untested() == kNoSentences);
-  CHECK(mentions(claims.caveats().not_covered, kShortened) == !more.empty());
   CHECK(footprint_of(planned.service.file, planned.scope).at("kinds").at("SIGSTOP") >= for_ms);
-  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
-  pause = signal_rule(pause, chaos::targets::RecoverHow::Continue, planned.scope.pause_ms);
-  CHECK(planned.claims(planned.state).check_cells().size() == 1);
-  planned.state.version = kUntriedTakeoversVersion;
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
 }
 
@@ -532,8 +476,6 @@ TEST_CASE("the client calls a Compose service directly if it has one container")
   pauses.unanswered_pause(0);
   CHECK(pauses.run->follow_ups().cells.empty() == is_direct);
   CHECK(pauses.named().untried_takeovers.empty() == is_direct);
-  pauses.planned.state.version = kUntriedTakeoversVersion;
-  CHECK(pauses.named().untried_takeovers.size() == 1);
 }
 
 TEST_CASE("a service that pays later gets a pause beyond a failover if a part may be a standby") {
@@ -597,44 +539,4 @@ TEST_CASE("each point without a takeover gets one pause beyond a failover") {
   CHECK(ids_in(pauses.run->follow_ups()) == kNoSentences);
   CHECK(pauses.named().untried_takeovers ==
         Sentences{"db.claim.answer.before", "db.insert.answer.before"});
-}
-
-TEST_CASE("verify refuses a pass without the pauses that outlast a failover") {
-  const bool signs = GENERATE(false, true);
-  RetriedPauses pauses(signs ? slow_signers("[store], threshold: 1") : with_idle_standby(),
-                       {"db.claim"}, signs ? 0 : 22);
-  pauses.unanswered_pause(0);
-  const std::string how = GENERATE("missing", "shorter", "older", "planned");
-  CAPTURE(how);
-  const RunEntry followed = pauses.planned.state.runs.back();
-  if (how == "shorter") pauses.planned.scope.most_pause_ms = 60'000;
-  if (how == "planned" || how == "shorter") pauses.planned.add(pauses.run->follow_ups());
-  if (how == "older") pauses.planned.state.version = kUntriedTakeoversVersion;
-  Exploration state = pauses.named();
-  state.untested =
-      first_untested(pauses.planned.service.workload, pauses.planned.scope, kSurveyVersion);
-  std::swap(state.runs.back(), state.runs.at(state.runs.size() - 2));  // the closing run is last
-  REQUIRE(verdict_of(state) == chaos::judge::VerdictKind::Pass);
-  auto claims = pauses.planned.claims(state);
-  REQUIRE(claims.check_lessons(followed, pauses.run->folder / "runs/2") == kNoSentences);
-  const Sentences lacking{
-      "it passes without a pause that outlasts a failover at db.claim.answer.before"};
-  CHECK(claims.check_untested() == (how == "missing" || how == "shorter" ? lacking : kNoSentences));
-}
-
-TEST_CASE("verify refuses a pass that names other points than those without a takeover") {
-  RetriedPauses pauses(with_idle_standby(), {"db.claim"});
-  pauses.unanswered_pause(0);
-  const std::size_t points = GENERATE(0U, 1U, 2U);
-  Exploration state = pauses.named();
-  state.untried_takeovers.resize(points, "node.pay.answer.before");
-  const RunEntry followed = state.runs.back();
-  std::swap(state.runs.back(), state.runs.at(state.runs.size() - 2));  // the closing run is last
-  REQUIRE(verdict_of(state) == chaos::judge::VerdictKind::Pass);
-  auto claims = pauses.planned.claims(state);
-  REQUIRE(claims.check_lessons(followed, pauses.run->folder / "runs/2") == kNoSentences);
-  CHECK(lists(claims.check_untested(), "`untried_takeovers` is not what its runs leave out") ==
-        (points != 1));
-  CHECK(lists(claims.caveats().not_covered, state.not_planned.back()));
-  CHECK(state.not_planned.back().find("at least 22000 ms") != std::string::npos);
 }

@@ -237,10 +237,6 @@ TEST_CASE("a finding is caused by its cell alone only if each of three runs has 
   exploration.runs[4].verdict = exploration.runs[5].verdict = "inconclusive";
   CHECK_THAT(cause(), !Contains("Caused by") && Contains("1 of 1"));
   CHECK_THAT(cause(), Catch::EndsWith(" (2 more runs ended inconclusive):"));
-  exploration.version = 4;
-  CHECK(cause() == "So far it has failed in 1 of 1 run of this cell alone:");
-  exploration.version = 2;
-  CHECK(cause() == "Caused by this cell alone:");
 }
 
 TEST_CASE("a finding that was not repeated says how often its suspect was run again") {
@@ -258,17 +254,18 @@ TEST_CASE("a finding that was not repeated says how often its suspect was run ag
   CHECK_THAT(cause(), Contains("0 of 1 run of this cell alone (1 more run ended inconclusive)."));
   exploration.runs.back().verdict = "fail";
   CHECK_THAT(cause(), Contains("0 of 1 run") && Contains("1 run failed for an unclear cause"));
-  exploration.version = 4;
-  CHECK(cause() == without_rate);
 }
 
 TEST_CASE("an exploration of an earlier version needs no closing run, and keeps its keys") {
   Exploration older = all_cells_held();
   older.version = 2;
+  older.older = roulette::chaos::explore::OlderFormat{true};
   older.runs.pop_back();
   CHECK(verdict_of(older) == VerdictKind::Pass);
   CHECK_THAT(exploration_json(older), !Contains("spent") && !Contains("waited_ms") &&
                                           !Contains("left_s") && !Contains("waivers"));
+  older.runs.back().verdict = "fail";
+  CHECK(verdict_of(older) == VerdictKind::Fail);
 }
 
 TEST_CASE("the summary of an exploration repeats what a run waived outside its file") {
@@ -296,9 +293,6 @@ TEST_CASE("a summary without a violation names what was left out or could not be
              Catch::EndsWith("; 1 kind of fault SKIPPED: lag; kinds of fault NOT APPROVED: SIGSTOP"
                              "; parts NOT HIT: db; system calls and power loss of api not tested"
                              "; 2 rare points not tested; lost blocks not tested"));
-  exploration.version = 4;
-  CHECK_THAT(summary_of(exploration),
-             Catch::EndsWith(is_complete ? "NOT HIT: db; lost blocks not tested" : "1 not tried"));
 }
 
 TEST_CASE("a pass names the parts whose recovery has untried system calls") {

@@ -172,12 +172,9 @@ Ids cells_with(const CellPlan& plan, std::initializer_list<const char*> words) {
   return out;
 }
 
-CellPlan plan_of(const chaos::experiment::Experiment& file,
-                 std::uint64_t version = kExplorationVersion) {
-  return plan_cells(file,
-                    chaos::experiment::scope_of_version(
-                        chaos::experiment::explore_scope(file).value(), file, version),
-                    workload_cells(file), one_payment());
+CellPlan plan_of(const chaos::experiment::Experiment& file) {
+  return plan_cells(file, chaos::experiment::explore_scope(file).value(), workload_cells(file),
+                    one_payment());
 }
 
 }  // namespace
@@ -274,17 +271,13 @@ TEST_CASE("an exploration plans nothing outside its scope") {
   }
 }
 
-TEST_CASE("the network is cut at the payment and where it is recorded, but not in version 1") {
+TEST_CASE("the network is cut at the payment and where it is recorded") {
   const chaos::experiment::Experiment file = payout_file().value();
   const Ids cuts{"node.pay.request.before/inbound-partition", "node.pay.request.before/black-hole",
                  "node.pay.answer.before/connection-reset",
                  "db.commit.request.before #2/connection-reset",
                  "db.commit.request.before #2/partition"};
   CHECK(cells_with(plan_of(file), {"partition", "black-hole", "reset", "-pod"}) == cuts);
-  Ids all = cells_with(plan_of(file, 1), {""});
-  CHECK(all.size() + cuts.size() == plan_of(file, 2).cells.size());
-  all.insert(cuts.begin(), cuts.end());
-  CHECK(all == cells_with(plan_of(file, 2), {""}));
 }
 
 TEST_CASE("an outage needs no means to cut off a part, and a partition does") {
@@ -371,7 +364,6 @@ TEST_CASE("pods get only the faults that they can have, and cannot pass without 
   CHECK(cells_with(full, {"(missing)", "power-loss"}).empty());
   CHECK(cells_with(full, {"/partition/"}) == Ids{"node.pay.answer.before/partition/sender",
                                                  "db.commit.request.before #2/partition/store"});
-  CHECK(plan_of(with_agent, 1).cells.size() == plan_of(with_agent, 2).cells.size());
   const CellPlan plain = plan_of(payout_file("", pod_parts(false)).value());
   CHECK(cells_with(plain, {"/api", "/store", "/sender", "(missing)"}) ==
         Ids{"(any time)/evict-pod/api", "(any time)/delete-pod/api", "(any time)/evict-pod/store",
@@ -859,12 +851,6 @@ TEST_CASE("no pass follows a run that was killed, an unexplained error, or anoth
     system.search.account_for_errors();
     check_no_pass_follows();
   }
-  SECTION("an earlier release recorded the error") {
-    system.state.ending = "a run ended with an error";
-    system.state.version = 2;
-    system.search.account_for_errors();
-    check_no_pass_follows();
-  }
   SECTION("another build") {
     run.verdict = "pass";
     system.search.record_unusable("its image has changed");
@@ -1000,13 +986,10 @@ TEST_CASE("a pass names the parts without a command, whatever else its runs have
   };
   const chaos::experiment::ExploreScope scope =
       chaos::experiment::explore_scope(payout_file().value()).value();
-  std::string untested = first_untested(workload, scope, kFullResultVersion);
-  std::string older = first_untested(workload, scope, 4);
+  std::string untested = first_untested(workload, scope);
   CHECK_THAT(untested, Catch::EndsWith("; " + words));
-  update_untested(workload, Cell(), chaos::judge::Verdict(), kFullResultVersion, untested);
-  update_untested(workload, Cell(), chaos::judge::Verdict(), 4, older);
+  update_untested(workload, Cell(), chaos::judge::Verdict(), untested);
   CHECK(untested == "the rest; " + words);
-  CHECK(older == "the rest");
 }
 
 TEST_CASE("a plan that outgrows the record ends with one gap") {

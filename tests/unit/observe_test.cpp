@@ -112,8 +112,7 @@ class ObservedRun {
     lines_.insert(lines_.begin(), R"({"format":"roulette-observed","version":1})");
     write("state/observed.ndjson", lines_);
     const experiment::Experiment file = experiment::parse_experiment(text, "file").value();
-    return read_observation(folder_.path(), file, shape.value_or(workload_cells(file).operation),
-                            version);
+    return read_observation(folder_.path(), file, shape.value_or(workload_cells(file).operation));
   }
   void write(const std::string& name, const Lines& lines) const {
     std::ofstream file(folder_ / name);
@@ -123,7 +122,6 @@ class ObservedRun {
 
   std::optional<OperationShape> shape;  // instead of that of payments
   std::string text = kFile;
-  std::uint64_t version = kBrokenTransactionsVersion;
   std::int64_t now_us = 1'000'000;
   json marks = json::object();  // of the present period
 
@@ -346,16 +344,15 @@ TEST_CASE("replicas are collected, and a call that only some operations make is 
   CHECK(std::ranges::all_of(seen->background, &Step::some_operations));
 }
 
-TEST_CASE("every step is kept, but version 2 has only those nearest to the broadcast") {
+TEST_CASE("every step is kept") {
   ObservedRun run;
-  run.version = GENERATE(2U, 3U);
   const auto seen = run.observe([&](int) {
     for (int i = 0; i < 150; ++i) run.exchange("db", "commit");
     run.broadcast();
   });
-  CHECK(seen.value().steps.size() == (run.version == 2 ? 150U : 302U));
+  CHECK(seen.value().steps.size() == 302);
   CHECK(seen->steps.back().irreversible);
-  CHECK(seen->blind_spots.size() == (run.version == 2 ? 1U : 0U));
+  CHECK(seen->blind_spots.empty());
 }
 
 // ---- following and folding ----
@@ -421,9 +418,8 @@ TEST_CASE("reads and the statements of an open transaction are one crash state")
   CHECK(parse_observation(observation_json(*seen)).value() == *seen);
 }
 
-TEST_CASE("a transaction with several writes loses its last one, from version 4 on") {
+TEST_CASE("a transaction with several writes loses its last one") {
   ObservedRun run;
-  run.version = GENERATE(3U, 4U);
   const auto seen = run.observe([&](int) {
     run.exchange("db", "insert.alone", sql("uncommitted", true));
     run.exchange("db", "commit", sql("commits", true));
@@ -437,8 +433,7 @@ TEST_CASE("a transaction with several writes loses its last one, from version 4 
     return step.kind == StepKind::Request && step.point.starts_with("db.insert") &&
            !step.spared.loss;
   };
-  CHECK(points_where(seen.value(), is_lost_write) ==
-        (run.version == 4 ? Lines{"db.insert.jobs.request.before"} : Lines{}));
+  CHECK(points_where(seen.value(), is_lost_write) == Lines{"db.insert.jobs.request.before"});
 }
 
 TEST_CASE("a write to a file separates two crash states, although it is never synced") {
@@ -556,9 +551,11 @@ TEST_CASE("a gateway with hundreds of steps gets a small plan that kills it afte
   const Observation seen = run.observe([&](int) { gateway_payout(run, scale); }).value();
   CHECK(std::ssize(seen.steps) >= 680 * scale);
   const experiment::Experiment file = experiment::parse_experiment(run.text, "file").value();
-  experiment::ExploreScope scope =
-      experiment::scope_of_version(experiment::explore_scope(file).value(), file, 2);
-  scope.kinds.emplace_back("SIGTERM");
+  experiment::ExploreScope scope = experiment::explore_scope(file).value();
+  // The limit below is for the other kinds.
+  for (const char* kind :
+       {"error-answer", "reject-broadcast", "overtake", "confirm", "rolling-restart"})
+    std::erase(scope.kinds, kind);
   const std::vector<Cell> cells = plan_cells(file, scope, workload_cells(file), seen).cells;
   const auto queues = std::ranges::find(seen.steps, "queue.rpush.request.before", &Step::point);
   REQUIRE(queues != seen.steps.end());
@@ -581,18 +578,15 @@ TEST_CASE("pods have a spare instance unless the run counted only those that one
                                               {"selector: app=api", 0, true},
                                               {"selector: app=api, victims: 2", 2, false},
                                               {"pod: api-0", 0, false}}));
-  const std::uint64_t version = GENERATE(kSpareInstancesVersion - 1, kSpareInstancesVersion);
-  CAPTURE(pods, count, version);
+  CAPTURE(pods, count);
   ObservedRun run;
-  run.version = version;
   run.text.insert(run.text.find("      taps:"), "        worker: {pods: {namespace: pay, " + pods +
                                                     "}}\n"
                                                     "      kubernetes: {context: test}\n");
   run.text += "    blast_radius: {pods: 2}\n";
   run.add("instances", {{"part", "worker"}, {"count", count}});
   const Observation seen = run.observe([&](int) { run.broadcast(); }).value();
-  CHECK(seen.with_spare_instance ==
-        (has_spare && version == kSpareInstancesVersion ? Lines{"worker"} : Lines{}));
+  CHECK(seen.with_spare_instance == (has_spare ? Lines{"worker"} : Lines{}));
   CHECK(parse_observation(observation_json(seen)).value() == seen);
 }
 

@@ -1,5 +1,5 @@
 // Small services, their plans, and the records of runs that never took place: for tests of what an
-// exploration must plan and what `verify` requires of it.
+// exploration must plan and what `verify` checks in it.
 #pragma once
 
 #include <algorithm>
@@ -12,6 +12,7 @@
 
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/explore/follow_ups.h"
+#include "chaos/explore/retry_pauses.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/untried_calls.h"
 #include "common/json/json.h"
@@ -163,14 +164,6 @@ struct Planned {
   [[nodiscard]] chaos::evidence::Claims claims(const Exploration& of) const {
     return {of, service.file, scope};
   }
-  [[nodiscard]] Sentences unnoticed_removals() const {
-    Sentences out;
-    for (const Cell& cell : state.cells) {
-      const Exploration doctored = without(cell.result.id);
-      if (claims(doctored).check_cells().empty()) out.push_back(cell.result.id);
-    }
-    return out;
-  }
 
   Service service;
   chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
@@ -263,11 +256,6 @@ struct FollowedRun {
   [[nodiscard]] CellPlan follow_ups() const {
     return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
                           planned.state, folder.path(), planned.state.runs.back());
-  }
-  // What `verify` says.
-  [[nodiscard]] Sentences false_claims() const {
-    return planned.claims(planned.state)
-        .check_lessons(planned.state.runs.back(), folder / "runs/2");
   }
 
   Planned& planned;

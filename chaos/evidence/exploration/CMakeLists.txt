@@ -1,3 +1,3 @@
 # The bundle of an exploration, which contains the bundle of each of its runs.
 chaos_module(UNIT explore claims.cpp contents.cpp logged_runs.cpp make_exploration_bundle.cpp
-  required_cells.cpp required_sites.cpp verify_exploration_bundle.cpp)
+  verify_exploration_bundle.cpp)

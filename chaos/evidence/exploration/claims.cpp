@@ -9,14 +9,13 @@
 
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/explore/cell_source.h"
 #include "chaos/explore/closing.h"
 #include "chaos/explore/doubts.h"
-#include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
-#include "chaos/explore/takeover_steps.h"
+#include "chaos/explore/repairs.h"
 #include "chaos/explore/untapped.h"
+#include "chaos/judge/stated_verdict.h"
 #include "chaos/record/exploration_tags.h"
 #include "chaos/record/interruption.h"
 #include "common/base/strings.h"
@@ -80,7 +79,6 @@ std::string hold_defect(const Exploration& exploration, const Cell& cell,
   return "";
 }
 
-// Before version 3, a scope that was narrowed afterwards shows only if a cell is outside it.
 std::string scope_defect(const experiment::ExploreScope& scope, const explore::CellRule& rule) {
   for (const std::string& kind : {rule.kind, kind_of(rule)}) {
     if (explore::lists(scope.skipped, kind)) return "`explore.skip` lists " + kind;
@@ -105,24 +103,15 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
                const experiment::ExploreScope& scope)
     : exploration_(exploration),
       explored_(explored),
-      scope_(
-          experiment::scope_of_version(experiment::with_unapproved(scope, exploration.unapproved),
-                                       explored, exploration.version)) {
+      scope_(experiment::with_unapproved(scope, exploration.unapproved)) {
   caveats_.not_checked = {
-      "that no untried cell was removed, apart from those that every exploration must have",
-      exploration.version < explore::kSkippedKindsVersion
-          ? "that faults other than pauses and late retries have the lengths that the planner gives"
-          : "that the faults of a plug-in's kinds have the lengths that its planner gives",
-      "the sentences, times and observed victims in explore.json, which its views repeat"};
+      "whether the plan is complete: a cell that no run tried may have been removed, and the "
+      "lengths of faults are not compared with a plan",
+      "the sentences, times, observed victims, `untried_recoveries` and `untried_takeovers` in "
+      "explore.json, which its views repeat"};
   if (!explore::needs_bound_id(exploration))
     caveats_.not_checked.emplace_back(
         "that `explore` in experiment.yaml is what the exploration began with: no run records it");
-  for (const std::string& kind : experiment::scope_of_version(scope, explored, 2).kinds) {
-    if (exploration.version == 1 && !scope_.allows(kind)) later_kinds_.push_back(kind);
-  }
-  if (!later_kinds_.empty())
-    caveats_.not_checked.emplace_back(
-        "that the exploration began with version 1 of explore.json, which needs no network faults");
 }
 
 void Claims::withhold_pass(const std::string& why) {
@@ -157,21 +146,14 @@ Sentences Claims::check_references() const {
   return out;
 }
 
-// A cell without faults is never held, so an exploration that has one admits that it cannot pass.
-// It may stand for cells that the file refused, or that did not fit.
-void Claims::take_lacking(const Sentences& lacking, Sentences& out) {
-  const bool admitted =
-      std::ranges::any_of(exploration_.cells, [](const Cell& cell) { return cell.rules.empty(); });
-  for (const std::string& what : lacking) {
-    if (admitted)
-      record::note_once(caveats_.not_covered, what);
-    else
-      out.push_back("something that a pass needs is left out: " + what);
-  }
+void Claims::object(const std::string& what, Sentences& out) {
+  if (is_older_)
+    withhold_pass(what);
+  else
+    out.push_back(what);
 }
 
 Sentences Claims::check_cells() {
-  if (exploration_.cells.empty()) return {};  // it has no plan, and cannot pass
   Sentences out;
   std::map<std::string, std::optional<explore::CellTrigger>> rows;
   for (const Cell& cell : exploration_.cells) {
@@ -185,27 +167,25 @@ Sentences Claims::check_cells() {
     for (const explore::CellRule& rule : cell.rules) {
       if (const std::string why = scope_defect(scope_, rule); !why.empty())
         out.push_back(name + " is not of the explored file: " + why);
-      if (explore::lists(later_kinds_, rule.kind))
-        out.push_back("it claims version 1, which is older than the fault of " + name);
     }
   }
-  caveats_.not_covered = required_.not_covered();
-  if (exploration_.version >= explore::kMeasuredVersion) {
-    for (const std::string& what : explore::unwatched_servers(explored_))
-      caveats_.not_covered.push_back(what);
-  }
-  if (!later_kinds_.empty())
-    caveats_.not_covered.push_back("faults of the kinds " + joined(later_kinds_, ", ") +
-                                   ": version 1 of explore.json has none");
-  take_lacking(required_.lacking(), out);
-  const explore::SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
-  take_lacking(unlisted_cells(sources.first(), exploration_.cells), out);
+  caveats_.not_covered = explore::unwatched_servers(explored_);
+  // verdict_of() has required this of the current version.
+  if (verdict_of(exploration_) == judge::VerdictKind::Pass && !have_all_held(exploration_))
+    withhold_pass("not every cell has held in a run that passed");
   return out;
 }
 
 Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict) {
-  if (verdict.verdict != judge::VerdictKind::Inconclusive) return {};
   const std::string run = "run " + std::to_string(index + 1);
+  is_older_ = is_older_ || verdict.older.has_value();
+  if (verdict.today() == judge::VerdictKind::Fail && verdict.stated() != judge::VerdictKind::Fail)
+    withhold_pass("today's rules find a violation in " + run + ": " + verdict.reasons.front());
+  else if (judge::is_unconfirmed_pass(verdict))
+    withhold_pass("the records of " + run + " are damaged: " + verdict.reasons.front());
+  if (verdict.stated() != judge::VerdictKind::Inconclusive ||
+      verdict.today() != judge::VerdictKind::Inconclusive)
+    return {};
   if (const std::optional<record::Interruption> stop = explore::interruption_of(verdict)) {
     if (!record::is_operators_stop(stop->by)) {
       withhold_pass(run + " was stopped for what the system did: " + stop->why);
@@ -216,8 +196,7 @@ Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict)
   const judge::Finding* doubt = lasting_doubt(workload_, verdict);
   if (doubt == nullptr) return {};
   const std::string what = run + " left a doubt that no other run can remove: " + doubt->code;
-  // Version 1 let later runs make up for most doubts.
-  if (exploration_.version > 1 && verdict_of(exploration_) == judge::VerdictKind::Pass)
+  if (!is_older_ && verdict_of(exploration_) == judge::VerdictKind::Pass)
     return {"it says pass, but " + what};
   withhold_pass(what);
   return {};
@@ -231,76 +210,15 @@ void Claims::weigh_errors(const std::vector<LoggedTrial>& logged) {
   }
 }
 
-void Claims::take_recovery(const Cell& first, const std::vector<explore::Step>& recovery) {
-  constexpr std::size_t kMostOlderPoints = 150;  // what planners before version 4 read
-  std::vector<explore::Step> steps = recovery;
-  if (exploration_.version < explore::kSurveyVersion)
-    steps.resize(std::min(steps.size(), kMostOlderPoints));
-  if (steps.size() == explore::kMostRecoveryPoints)
-    withhold_pass("the recovery from cell " + first.result.id + " has too many points to be read");
-  if (exploration_.version >= explore::kFoldedVersion)
-    steps =
-        explore::folded_recovery(steps, exploration_.observation, explored_, workload_.operation);
-  if (Sentences lacking = required_.lacking_in(steps, first); !lacking.empty())
-    lacking_after_[first.result.id] = std::move(lacking);
-}
-
-// Where a poll has the trigger of an effect, two cells have the same rules. Earlier planners
-// followed the recovery from only one of them, and no record says from which.
-Sentences Claims::check_recoveries() {
-  Sentences out;
-  for (const Cell& first : exploration_.cells) {
-    const auto lacking = lacking_after_.find(first.result.id);
-    if (lacking == lacking_after_.end()) continue;
-    const auto may_be_followed = [&](const Cell& other) {
-      return begin_alike(other, first) && required_.needs_second_faults(other) &&
-             !lacking_after_.contains(other.result.id);
-    };
-    if (std::ranges::none_of(exploration_.cells, may_be_followed)) {
-      take_lacking(lacking->second, out);
-      continue;
-    }
-    for (const std::string& what : lacking->second) withhold_pass(what);
-  }
-  return out;
-}
-
-void Claims::check_pauses(Sentences& out) {
-  const explore::Topology topology = explore::topology_of(explored_, scope_, workload_);
-  const explore::PlanContext context{scope_, workload_, topology, exploration_.observation};
-  if (exploration_.untried_takeovers != retry_pauses_.untried_takeovers(context, exploration_))
-    out.emplace_back("`untried_takeovers` is not what its runs leave out");
-  if (const auto sentence = retry_pauses_.untried_takeovers_sentence(context, exploration_))
-    record::note_once(caveats_.not_covered, *sentence);
-  for (const Cell* pause : retry_pauses_.too_short(context, exploration_))
-    out.push_back("it passes without a pause that outlasts the client's retries at " +
-                  pause->result.point);
-  if (exploration_.version < explore::kTakeoverPausesVersion) return;
-  for (const std::string& pauses : explore::untried_pauses_of_spares(context))
-    record::note_once(caveats_.not_covered, pauses);
-  for (const auto& pause : retry_pauses_.without_takeover(context, exploration_)) {
-    if (pause.is_too_short())
-      record::note_once(
-          out, "it passes without a pause that outlasts a failover at " + pause.cell->result.point);
-  }
-}
-
 // Only of a pass: in any other exploration, a cell that once held may have failed since.
 Sentences Claims::check_untested() {
-  if (exploration_.version < explore::kSkippedKindsVersion ||
-      verdict_of(exploration_) != judge::VerdictKind::Pass)
-    return {};
+  if (is_older_)
+    caveats_.not_checked.emplace_back(
+        "the observation, waivers, findings and closing run that an earlier release lists");
+  if (is_older_ || verdict_of(exploration_) != judge::VerdictKind::Pass) return {};
   Sentences out;
   if (exploration_.untested != untested_)
     out.emplace_back("`untested` is not what its runs leave out");
-  if (exploration_.version >= explore::kAllRecoveryCallsVersion &&
-      exploration_.untried_recoveries != untried_calls_.parts())
-    out.emplace_back("`untried_recoveries` is not what its runs leave out");
-  for (const explore::Cell& gap : untried_calls_.gaps(exploration_.version))
-    out.push_back("it passes without " + gap.result.fault);
-  check_pauses(out);
-  for (const std::string& what : untried_calls_.sentences())
-    record::note_once(caveats_.not_covered, what);
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
   explore::waive_untapped(explored_, scope_, waivers);
@@ -328,37 +246,30 @@ Sentences Claims::check_closing(const explore::RunEntry& entry,
 }
 
 void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const Verification& run,
-                        const std::filesystem::path& records, Sentences& out) {
+                        Sentences& out) {
   if (const std::string why = hold_defect(exploration_, cell, entry, run); !why.empty())
-    return out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
-  explore::update_untested(workload_, cell, *run.verdict, exploration_.version, untested_);
-  const explore::SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
-  take_lacking(unlisted_cells(sources.after(cell, records.string()), exploration_.cells), out);
-  if (!required_.needs_second_faults(cell)) return;
-  if (const auto recovery = explore::read_recovery(records.string(), cell.rule))
-    take_recovery(cell, *recovery);
-  else
-    out.push_back("the recovery from cell " + cell.result.id + " cannot be read");
+    return object("cell " + cell.result.id + " is listed as held, but " + why, out);
+  explore::update_untested(workload_, cell, *run.verdict, untested_);
 }
 
-Sentences Claims::check_lessons(const explore::RunEntry& entry,
-                                const std::filesystem::path& records) {
-  if (exploration_.version < explore::kFoldedVersion || !explore::has_binding_lessons(entry))
-    return {};
-  const Result<explore::RunLessons> lessons =
-      explore::read_lessons(explored_, workload_, exploration_, entry, records.string());
-  if (lessons) {
-    for (const std::string& what : explore::untried_call_sentences(*lessons, exploration_.cells))
-      record::note_once(caveats_.not_covered, what);
-    untried_calls_.add(*lessons);
-    retry_pauses_.add(lessons->pauses);
+// An earlier release had other findings, closing runs and observations.
+void Claims::check_as_current(std::size_t index, const Verification& run, std::uint32_t load_s,
+                              const std::filesystem::path& records, Sentences& out) {
+  const explore::RunEntry& entry = exploration_.runs.at(index);
+  for (const explore::ExplorationFinding& finding : exploration_.findings) {
+    const std::string& shown_by =
+        finding.repeated_run.empty() ? finding.first_run : finding.repeated_run;
+    if (shown_by == entry.folder && !is_violation(finding, *run.verdict))
+      out.push_back("the run does not show the finding " + finding.code);
   }
-  Sentences out;
-  take_lacking(lessons ? required_.lacking_after(*lessons)
-                       : Sentences{"what follows from " + entry.folder +
-                                   " is unknown: " + lessons.error().message},
-               out);
-  return out;
+  explore::note_waivers(*run.verdict, waivers_);
+  if (is_last_of_copy(exploration_, index) && verdict_of(exploration_) == judge::VerdictKind::Pass)
+    std::ranges::move(check_closing(entry, run.proven_rules, load_s), std::back_inserter(out));
+  if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
+    const auto seen = read_observation(records.string(), explored_, workload_.operation);
+    if (!seen || *seen != exploration_.observation)
+      out.emplace_back("the observation does not match the run's records");
+  }
 }
 
 Sentences Claims::check_run(std::size_t index, const Verification& run,
@@ -374,7 +285,7 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   const Sentences tags = record::exploration_tags(exploration_.id, index + 1, entry.copy);
   if (experiment->tags != tags)
     out.push_back("the run does not have the tags " + joined(tags, " and "));
-  if (const std::string verdict = judge::verdict_name(run.verdict->verdict);
+  if (const std::string verdict = judge::verdict_name(run.verdict->stated());
       verdict != entry.verdict)
     out.push_back("the run is listed as " + entry.verdict + ", but its records give " + verdict);
   if (file.at("extensions").at(0).value("faults", json::array()) !=
@@ -383,31 +294,14 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   for (const Cell& cell : exploration_.cells) {
     if (cell.result.run_folder != entry.folder) continue;
     if (cell.result.status == CellStatus::Exercised)
-      check_held(cell, entry, run, records, out);
+      check_held(cell, entry, run, out);
     else if (!explore::lists(entry.cells, cell.result.id))
       out.push_back("the run does not have the cell " + cell.result.id + ", which names it");
   }
-  for (const explore::ExplorationFinding& finding : exploration_.findings) {
-    const std::string& shown_by =
-        finding.repeated_run.empty() ? finding.first_run : finding.repeated_run;
-    if (shown_by == entry.folder && !is_violation(finding, *run.verdict))
-      out.push_back("the run does not show the finding " + finding.code);
-  }
-  explore::note_waivers(*run.verdict, waivers_);
-  if (exploration_.version >= explore::kMeasuredVersion && is_last_of_copy(exploration_, index) &&
-      verdict_of(exploration_) == judge::VerdictKind::Pass)
-    std::ranges::move(check_closing(entry, run.proven_rules, experiment->workload.duration_s),
-                      std::back_inserter(out));
-  for (std::string& what : check_lessons(entry, records)) out.push_back(std::move(what));
+  if (!is_older_) check_as_current(index, run, experiment->workload.duration_s, records, out);
   if (verdict_of(exploration_) == judge::VerdictKind::Pass) {
     for (const Cell& gap : explore::untapped_gaps(explored_, scope_, records.string()))
-      out.push_back("it says pass, but " + gap.result.reason);
-  }
-  if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
-    const auto seen =
-        read_observation(records.string(), explored_, workload_.operation, exploration_.version);
-    if (!seen || *seen != exploration_.observation)
-      out.emplace_back("the observation does not match the run's records");
+      object((is_older_ ? "" : "it says pass, but ") + gap.result.reason, out);
   }
   return out;
 }

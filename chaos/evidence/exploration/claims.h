@@ -1,15 +1,13 @@
 // Compares what explore.json claims with runs that were judged again. It does not plan.
 //
 // Invariant: if no function here reports anything for any run, every held cell was injected as its
-// labels say, with proof, in a run of the explored file that passed. If the verdict is then `pass`
-// and Caveats::against_pass is empty, no required cell (required_cells.h) was left out, and no run
-// left a lasting doubt.
+// labels say, with proof, in a run of the explored file that passed. A pass also needs an empty
+// Caveats::against_pass. Whether the listed cells are all that the planner made is not checked.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -17,9 +15,7 @@
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/exploration/logged_runs.h"
-#include "chaos/evidence/exploration/required_cells.h"
-#include "chaos/explore/retry_pauses.h"
-#include "chaos/explore/untried_calls.h"
+#include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::evidence {
 
@@ -34,8 +30,7 @@ class Claims {
   // Each returns the claims that are false, as sentences.
   // A cell or a finding must name a run with the right verdict.
   [[nodiscard]] std::vector<std::string> check_references() const;
-  // Each cell must be within the scope and truly labelled, and none that is required may be
-  // missing.
+  // Each cell must be within the scope and truly labelled.
   [[nodiscard]] std::vector<std::string> check_cells();
   // `run` is the consistent result for runs[index], and `records` is its folder.
   [[nodiscard]] std::vector<std::string> check_run(std::size_t index, const Verification& run,
@@ -48,13 +43,6 @@ class Claims {
   [[nodiscard]] std::vector<std::string> check_closing(const explore::RunEntry& entry,
                                                        const std::set<std::uint64_t>& proven,
                                                        std::uint32_t load_s) const;
-  // Part of check_run(): what followed a held cell that needs second faults.
-  void take_recovery(const explore::Cell& first, const std::vector<explore::Step>& recovery);
-  // Part of check_run(): each call that a fault provoked, and each lease, must have its cells.
-  [[nodiscard]] std::vector<std::string> check_lessons(const explore::RunEntry& entry,
-                                                       const std::filesystem::path& records);
-  // After all runs: each recovery must have its second faults.
-  [[nodiscard]] std::vector<std::string> check_recoveries();
   // After all runs: a pass must say what they have left untested, and what they waived.
   [[nodiscard]] std::vector<std::string> check_untested();
   // After all runs: a run without records could have failed, unless `logged` says otherwise.
@@ -62,27 +50,25 @@ class Claims {
 
   void withhold_pass(const std::string& why);
 
-  // Of the checks so far.
+  // Of the checks so far. Older: by the version of explore.json, or by the rules of a run.
+  [[nodiscard]] bool is_older() const { return is_older_; }
   [[nodiscard]] const Caveats& caveats() const { return caveats_; }
 
  private:
-  void take_lacking(const std::vector<std::string>& lacking, std::vector<std::string>& out);
-  void check_pauses(std::vector<std::string>& out);
+  // `what` is false under today's rules. An older release may have been right under its own.
+  void object(const std::string& what, std::vector<std::string>& out);
   void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
-                  const Verification& run, const std::filesystem::path& records,
-                  std::vector<std::string>& out);
+                  const Verification& run, std::vector<std::string>& out);
+  void check_as_current(std::size_t index, const Verification& run, std::uint32_t load_s,
+                        const std::filesystem::path& records, std::vector<std::string>& out);
 
   const explore::Exploration& exploration_;
   const experiment::Experiment& explored_;
-  const experiment::ExploreScope scope_;  // as its version and its approval had it
-  std::vector<std::string> later_kinds_;  // that the file allows, and this version did not have
+  const experiment::ExploreScope scope_;  // as its approval had it
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
-  const RequiredCells required_{exploration_, explored_, scope_, workload_};
-  std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
-  // These three by the runs so far.
-  std::string untested_ = explore::first_untested(workload_, scope_, exploration_.version);
-  explore::UntriedCalls untried_calls_{exploration_.cells};
-  explore::RetryPauses retry_pauses_;
+  // These by the runs so far.
+  bool is_older_ = exploration_.older.has_value();
+  std::string untested_ = explore::first_untested(workload_, scope_);
   std::vector<std::string> waivers_;
   Caveats caveats_;
 };

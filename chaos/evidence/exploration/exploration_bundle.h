@@ -19,7 +19,7 @@ namespace roulette::chaos::evidence {
 // The limits of an exploration's verdict. They are derived from the records and the explored file,
 // and never taken from the sentences of explore.json.
 struct Caveats {
-  std::vector<std::string> not_covered;  // what has no cell, or no result
+  std::vector<std::string> not_covered;  // what no run watched, or has no result
   std::vector<std::string> not_checked;  // what only the signature vouches for
   // Why a stated pass is not confirmed. An earlier release wrote such a pass, but so can a forger.
   std::vector<std::string> against_pass;
@@ -34,8 +34,10 @@ struct ExplorationVerification {
   judge::Strength strength;          // of its runs together
   std::string operation;             // as their labels have it
   std::vector<std::string> skipped;  // by the explored file
-  // The worst result that today's rules give a run which its own rules judged more mildly.
-  std::optional<judge::VerdictKind> worse_today;
+  bool is_older = false;             // see Claims::is_older()
+  // By today's rules: Fail for a violation in any run, else Inconclusive if a run that passed
+  // under its own rules no longer does.
+  judge::VerdictKind runs_today = judge::VerdictKind::Pass;
 
   [[nodiscard]] bool is_confirmed() const {
     return caveats.against_pass.empty() && caveats.left_out.empty();
@@ -47,7 +49,12 @@ struct ExplorationVerification {
                                                                 : judge::VerdictKind::Inconclusive;
   }
   [[nodiscard]] judge::VerdictKind verdict_today() const {
-    return worse_today && judge::is_worse(*worse_today, verdict()) ? *worse_today : verdict();
+    const bool only_older_rules_fail =
+        verdict() == judge::VerdictKind::Fail && runs_today != judge::VerdictKind::Fail;
+    return only_older_rules_fail ? judge::VerdictKind::Inconclusive : worse_verdict();
+  }
+  [[nodiscard]] judge::VerdictKind worse_verdict() const {
+    return judge::is_worse(runs_today, verdict()) ? runs_today : verdict();
   }
 };
 

@@ -17,7 +17,6 @@
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/explore/record/exploration_id.h"
-#include "chaos/judge/stated_verdict.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
@@ -26,15 +25,6 @@ namespace {
 // Of the first release that explores.
 constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
-constexpr std::int64_t kLastWordingOfVersion1 = 4;
-
-// Whether the run has something that no program with this version of explore.json wrote.
-bool is_newer_than(std::uint64_t version, const RunFiles& run, const judge::Verdict& verdict) {
-  if (version >= explore::kSkippedKindsVersion) return false;
-  if (version > 1) return verdict.rules >= judge::kClaimRules;
-  return judge::stated_wording(run.text("verdict.json")) > kLastWordingOfVersion1 ||
-         parse_shallow<json>(run.text("environment.json")).contains("software");
-}
 
 std::uint64_t version_of(std::string_view exploration) {
   const auto read = parse_shallow<json>(exploration);
@@ -115,10 +105,9 @@ class ExplorationVerifier {
     }
     check_views(exploration, *explored);
     result_.skipped = scope->skipped;
-    if (exploration.version >= explore::kSkippedKindsVersion && !exploration.cells.empty() &&
-        exploration.skipped != scope->skipped)
+    if (!exploration.older && !exploration.cells.empty() && exploration.skipped != scope->skipped)
       out_.find("explore.json: it lists other skipped kinds than experiment.yaml");
-    if (exploration.version >= explore::kFoldedVersion && !exploration.cells.empty() &&
+    if (!exploration.older && !exploration.cells.empty() &&
         exploration.spared_parts != scope->spared_parts)
       out_.find("explore.json: it lists other spared parts than experiment.yaml");
     Claims claims(exploration, *explored, *scope);
@@ -129,7 +118,6 @@ class ExplorationVerifier {
       if (const Status looked = check_run(exploration, claims, i); !looked)
         return looked.error().with_context(run_bundle_name(i));
     }
-    for (const std::string& what : claims.check_recoveries()) out_.find("explore.json: " + what);
     for (const std::string& what : claims.check_untested()) out_.find("explore.json: " + what);
     check_logs(exploration, claims);
     check_unapproved(exploration, experiment::footprint_of(*explored, *scope));
@@ -163,7 +151,7 @@ class ExplorationVerifier {
         out_.unchecked.push_back(name);
       else if (!views->contains(name))
         out_.find(name + " does not belong in a bundle");
-      else if (out_.views < kViews)
+      else if (out_.views < kViews || exploration.older)
         out_.older_text.push_back(name);
       else if (sha256 != sha256_hex(views->at(name)))
         out_.find(name + " does not match explore.json");
@@ -195,11 +183,6 @@ class ExplorationVerifier {
     if (!run->consistent()) return {};
     if (out_.views < run->views)
       out_.find("manifest.json: it claims views that are older than those of " + name);
-    // Less is required of older versions, so a later exploration must not pass for one.
-    if (exploration.runs[index].purpose == explore::Purpose::Observe &&
-        is_newer_than(exploration.version, records->files(), *run->verdict))
-      out_.find("explore.json: it claims version " + std::to_string(exploration.version) +
-                ", which is older than " + name);
     take_verdict(*run->verdict);
     journals_[index] = records->files().listed("journal.json").sha256;
     if (run->audit)
@@ -219,7 +202,7 @@ class ExplorationVerifier {
     const std::string violations = series_[entry.copy].take(name, derived);
     if (violations.empty()) return;
     claims.withhold_pass(violations);
-    result_.worse_today = judge::VerdictKind::Fail;
+    result_.runs_today = judge::VerdictKind::Fail;
   }
 
   static void keep_longer(std::string& kept, std::string_view log) {
@@ -240,6 +223,7 @@ class ExplorationVerifier {
         record::note_once(left_out, what);
     }
     claims.weigh_errors(logged);
+    result_.is_older = claims.is_older();
     result_.caveats = claims.caveats();
     result_.caveats.left_out = std::move(left_out);
     if (required_.audit_log.empty() || last.empty())
@@ -248,7 +232,7 @@ class ExplorationVerifier {
           "runs");
   }
 
-  // Less is required of an exploration whose approval names fewer kinds, so a log must have that.
+  // An exploration may say that its approval names fewer kinds only if a log has that.
   void check_unapproved(const explore::Exploration& exploration, const json& footprint) {
     if (exploration.unapproved.empty()) return;
     const json run{{govern::kFootprint, footprint}};
@@ -268,9 +252,10 @@ class ExplorationVerifier {
     const bool is_first = result_.operation.empty();
     result_.strength = is_first ? verdict.strength : combined(result_.strength, verdict.strength);
     result_.operation = verdict.labels.operation;
-    if (!verdict.other || !judge::is_worse(verdict.other->verdict, verdict.verdict)) return;
-    if (result_.worse_today != judge::VerdictKind::Fail)
-      result_.worse_today = verdict.other->verdict;
+    const bool counts =
+        verdict.today() == judge::VerdictKind::Fail || verdict.stated() == judge::VerdictKind::Pass;
+    if (counts && judge::is_worse(verdict.today(), result_.runs_today))
+      result_.runs_today = verdict.today();
   }
 
   const UnpackedRecords& bundle_;

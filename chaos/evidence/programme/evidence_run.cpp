@@ -260,7 +260,7 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
   describe_seal(path, found->bundle, out);
   out.sha256 = file.sha256;
   out.title = exploration->title;
-  out.verdict.verdict = found->verdict_today();
+  out.verdict.verdict = found->worse_verdict();
   out.verdict.strength = found->strength;
   out.verdict.labels.operation = found->operation;
   out.verdict.headline = "An exploration of " + counted(exploration->runs.size(), "run") +

@@ -63,8 +63,7 @@ bool ends_in(const std::string& path, const std::string& end) {
   return end.empty() || path == end || path.ends_with("/" + end);
 }
 
-FileNames::FileNames(const std::set<std::string>& paths, std::uint64_t version)
-    : version_(version) {
+FileNames::FileNames(const std::set<std::string>& paths) {
   for (const std::string& path : paths) {
     paths_.insert(reversed(path));
     unnumbered_.insert(reversed(unnumbered_path(path)));
@@ -73,14 +72,12 @@ FileNames::FileNames(const std::set<std::string>& paths, std::uint64_t version)
 
 FileChange FileNames::with_names(FileChange change, const std::string& path,
                                  bool is_in_place) const {
-  if (is_in_place && version_ >= kEachFileChangeVersion) {
+  if (is_in_place) {
     const std::string end = distinct_end(path, paths_);
     if (has_id(path) || has_outer_folder(end)) change.exact_file = end;
   }
-  if (version_ >= kUnrelatedFilesVersion) {
-    change.unnumbered = distinct_end(unnumbered_path(path), unnumbered_);
-    change.path = with_padded_uuids(path);
-  }
+  change.unnumbered = distinct_end(unnumbered_path(path), unnumbered_);
+  change.path = with_padded_uuids(path);
   return change;
 }
 

@@ -29,7 +29,6 @@ struct FileChange {
   // only in those. Empty if `file` has it all, or if the file was removed or replaced.
   std::string exact_file = {};
 
-  // ---- from kUnrelatedFilesVersion on
   // The end of unnumbered_path(). Files with the same `file` are unrelated if they differ in it,
   // unless their names are random. Empty if the process has changed too many such files.
   std::string unnumbered = {};
@@ -38,7 +37,6 @@ struct FileChange {
   [[nodiscard]] bool is_newly_empty() const {
     return kind == Kind::Emptied && when != When::Earlier;
   }
-  // Before kUnrelatedFilesVersion, all files with one pattern have the same.
   [[nodiscard]] const std::string& identity() const { return path.empty() ? file : path; }
   [[nodiscard]] auto key() const { return std::tie(kind, file, when, exact_file, unnumbered); }
   bool operator==(const FileChange& other) const { return key() == other.key(); }
@@ -57,14 +55,13 @@ struct FileChange {
 // The files of one part in one run.
 class FileNames {
  public:
-  FileNames(const std::set<std::string>& paths, std::uint64_t version);
+  explicit FileNames(const std::set<std::string>& paths);
 
   // Sets the fields after `when` for one of the paths.
   [[nodiscard]] FileChange with_names(FileChange change, const std::string& path,
                                       bool is_in_place) const;
 
  private:
-  std::uint64_t version_;
   // Spelt backwards, so that paths with the same end are neighbours.
   std::set<std::string> paths_, unnumbered_;
 };

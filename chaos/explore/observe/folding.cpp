@@ -236,7 +236,7 @@ void keep_dangerous_calls(const std::vector<ObservedExchange>& calls,
 }
 
 void fold_operation(std::vector<Step*> steps, const Observation& observation,
-                    const experiment::SystemPlan& system, std::uint64_t version) {
+                    const experiment::SystemPlan& system) {
   std::ranges::stable_sort(steps, {}, &Step::at_ms);
   for (Step* step : steps) step->spared = all_spared(KillSpared::SameState);
   const std::vector<ObservedExchange> calls = exchanges_of(steps);
@@ -249,7 +249,7 @@ void fold_operation(std::vector<Step*> steps, const Observation& observation,
     choose_kills(own, std::ranges::all_of(senders, is_observed));
     kill_after_file_writes(own);
     choose_losses(own);
-    if (version >= kBrokenTransactionsVersion) break_transactions(own);
+    break_transactions(own);
   }
   keep_dangerous_calls(calls, mark_hand_overs(calls, observation.accepted_ms));
 }
@@ -275,8 +275,7 @@ void note_spared(const Observation& observation, const std::string& what, const 
 
 }  // namespace
 
-void fold_steps(Observation& observation, const experiment::SystemPlan& system,
-                std::uint64_t version) {
+void fold_steps(Observation& observation, const experiment::SystemPlan& system) {
   std::set<std::string> polled;
   std::set<const Step*> in_background;
   for (const Step& step : observation.background) {
@@ -291,7 +290,7 @@ void fold_steps(Observation& observation, const experiment::SystemPlan& system,
   for (Step* step : fold_servers(observation))
     (in_background.contains(step) ? others : of_operations).push_back(step);
   fold_background(others);
-  fold_operation(std::move(of_operations), observation, system, version);
+  fold_operation(std::move(of_operations), observation, system);
 }
 
 // A run records no writes to files, so where a sender keeps files of its own, one may lie between

@@ -14,8 +14,7 @@
 namespace roulette::chaos::explore {
 
 // Sets Step::hand_over, `incidental` and `spared`.
-void fold_steps(Observation& observation, const experiment::SystemPlan& system,
-                std::uint64_t version);
+void fold_steps(Observation& observation, const experiment::SystemPlan& system);
 
 // Of the steps of read_recovery(): those that can be worth a second fault.
 [[nodiscard]] std::vector<Step> folded_recovery(std::vector<Step> recovery,

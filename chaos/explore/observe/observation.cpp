@@ -24,8 +24,6 @@ using Timed = std::multimap<std::int64_t, Step>;  // by microseconds since the r
 
 constexpr std::size_t kLeastOperations = 2;
 constexpr std::size_t kMostNamed = 5;  // points in one sentence
-// Before kFoldedVersion.
-constexpr std::size_t kMostOlderSteps = 150, kMostOlderBackground = 80;
 
 std::uint32_t in_ms(std::int64_t us) {
   return static_cast<std::uint32_t>((us + 500) / 1000);
@@ -81,32 +79,6 @@ void add_step(Timed& steps, std::int64_t at_us, Step step, std::uint32_t last_oc
   steps.emplace(at_us, std::move(step));
 }
 
-// Keeps those that are nearest to an irreversible step.
-std::vector<Step> at_most(const Timed& timed, std::size_t most, const std::string& what,
-                          std::vector<std::string>& blind_spots) {
-  std::vector<Step> steps;
-  for (const auto& [at_us, step] : timed) steps.push_back(step);
-  if (steps.size() <= most) return steps;
-  std::vector<std::ptrdiff_t> marked;
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].irreversible) marked.push_back(static_cast<std::ptrdiff_t>(i));
-  }
-  std::multimap<std::ptrdiff_t, std::size_t> by_distance;
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    std::ptrdiff_t distance = std::ssize(steps);
-    for (const std::ptrdiff_t one : marked)
-      distance = std::min(distance, std::abs(one - static_cast<std::ptrdiff_t>(i)));
-    by_distance.emplace(distance, i);
-  }
-  std::set<std::size_t> nearest;
-  for (auto one = by_distance.begin(); nearest.size() < most; ++one) nearest.insert(one->second);
-  std::vector<Step> kept;
-  for (const std::size_t i : nearest) kept.push_back(steps[i]);
-  blind_spots.push_back("only " + std::to_string(most) + " of " + std::to_string(steps.size()) +
-                        " " + what + " are kept: those nearest to an irreversible step");
-  return kept;
-}
-
 void note_unknown_senders(Observation& observation) {
   std::vector<std::string> points;
   for (const Step& step : observation.steps) {
@@ -121,12 +93,8 @@ void note_unknown_senders(Observation& observation) {
 
 class Reader {
  public:
-  // `keeps_all`: as from kFoldedVersion on.
-  Reader(const Recording& recording, Effect effect, bool keeps_all)
-      : recording_(recording),
-        traffic_(sort_traffic(recording)),
-        effect_(effect),
-        keeps_all_(keeps_all) {
+  Reader(const Recording& recording, Effect effect)
+      : recording_(recording), traffic_(sort_traffic(recording)), effect_(effect) {
     for (const Pass& pass : recording.passes) {
       if (pass.irreversible) marked_periods_.insert(pass.period);
     }
@@ -166,11 +134,9 @@ class Reader {
     if (!of_status.empty())
       out_.blind_spots.push_back("passed only when the tool asks for `status`, so not a step: " +
                                  first_points(of_status));
-    if (keeps_all_) out_.of_status = of_status;
-    out_.steps =
-        at_most(steps_, keeps_all_ ? SIZE_MAX : kMostOlderSteps, "steps", out_.blind_spots);
-    out_.background = at_most(background_, keeps_all_ ? SIZE_MAX : kMostOlderBackground,
-                              "background points", out_.blind_spots);
+    out_.of_status = of_status;
+    for (const auto& [at_us, step] : steps_) out_.steps.push_back(step);
+    for (const auto& [at_us, step] : background_) out_.background.push_back(step);
     return out_;
   }
 
@@ -202,7 +168,7 @@ class Reader {
     }
     for (const Indexes& passes : rare) {
       const Pass& first = recording_.passes[passes.front()];
-      if (!keeps_all_ || first.call == "fsync")
+      if (first.call == "fsync")
         out_.rare.push_back(first.point);
       else if (known.insert(first.trigger_point()).second)
         add_step(background_, first.at_us, background_step(passes), 1);
@@ -211,9 +177,8 @@ class Reader {
 
   [[nodiscard]] Step background_step(const Indexes& passes) const {
     Step step = step_of(recording_, passes);
-    step.irreversible = keeps_all_ && std::ranges::all_of(passes, [this](std::size_t index) {
-                          return recording_.passes[index].spends;
-                        });
+    step.irreversible = std::ranges::all_of(
+        passes, [this](std::size_t index) { return recording_.passes[index].spends; });
     return step;
   }
 
@@ -320,7 +285,6 @@ class Reader {
   const Recording& recording_;
   const std::map<std::string, PointTraffic> traffic_;
   Effect effect_;
-  bool keeps_all_;
   std::set<std::size_t> marked_periods_;  // that have an irreversible pass
   Indexes operations_;                    // their periods
   std::uint32_t most_apart_ = 0;  // operations from one pass of a step of only some to the next
@@ -402,7 +366,7 @@ bool has_rare_point(const Observation& observation, const std::string& tap) {
 
 Result<Observation> read_observation(const std::string& run_dir,
                                      const experiment::Experiment& experiment,
-                                     const OperationShape& shape, std::uint64_t version) {
+                                     const OperationShape& shape) {
   if (!experiment.system) return Error{ErrorKind::Usage, "only a file with `system` is observed"};
   const experiment::SystemPlan& plan = *experiment.system;
   Result<Recording> recording = read_recording(run_dir, shape);
@@ -415,18 +379,14 @@ Result<Observation> read_observation(const std::string& run_dir,
                                            ", which is too few: see its verdict"};
   name_passes(recording->passes, plan.taps);
   mark_irreversible(*recording, shape);
-  const bool folds = version >= kFoldedVersion;
-  if (folds) {
-    apply_known_calls(*recording, shape);
-    split_points(*recording);
-  }
-  Observation observation = Reader(*recording, shape.effect, folds).read();
-  if (folds) fold_steps(observation, plan, version);
+  apply_known_calls(*recording, shape);
+  split_points(*recording);
+  Observation observation = Reader(*recording, shape.effect).read();
+  fold_steps(observation, plan);
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
     const std::int64_t seen = recording->instances[part.name];
-    if (version >= kSpareInstancesVersion && part.target.replicated &&
-        (seen == 0 || seen > part.target.victims))
+    if (part.target.replicated && (seen == 0 || seen > part.target.victims))
       observation.with_spare_instance.push_back(part.name);
     if (!part.is_started_by_run() && !part.target.is_container)  // the plan names those
       observation.blind_spots.push_back("the system calls of " + part.name +

@@ -18,29 +18,6 @@
 
 namespace roulette::chaos::explore {
 
-// The first version of explore.json that keeps every step, follows the operation and folds.
-inline constexpr std::uint64_t kFoldedVersion = 3;
-// The first that loses a statement in the middle of a transaction.
-inline constexpr std::uint64_t kBrokenTransactionsVersion = 4;
-// The first whose runs record the system calls of a recovery (recovery_calls.h).
-inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
-// The first that also kills at a recovery's calls on the files of operations, and whose pass names
-// the parts with untried calls.
-inline constexpr std::uint64_t kAllRecoveryCallsVersion = 6;
-// The first that also kills at a recovery's later calls on one file, and in which a run that could
-// not record them holds no cell.
-inline constexpr std::uint64_t kLaterPassesVersion = 7;
-// The first in which a rare call or any change of a start needs a kill or a waiver.
-inline constexpr std::uint64_t kAllRepairsVersion = 8;
-// The first in which that also holds for a repair after the part is ready.
-inline constexpr std::uint64_t kLateRepairsVersion = 9;
-// The first that also kills after changes at a ninth call, and after those to each similar file.
-inline constexpr std::uint64_t kEachFileChangeVersion = 10;
-// The first that tells files apart by their whole path, and random names by their use.
-inline constexpr std::uint64_t kUnrelatedFilesVersion = 11;
-// The first with Observation::with_spare_instance.
-inline constexpr std::uint64_t kSpareInstancesVersion = 14;
-
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 
 // Why the sender is not killed at a step.
@@ -79,7 +56,6 @@ struct Step {
   // `after`, `occurrence` and `irreversible` are then set as for a step.
   bool some_operations = false;
 
-  // ---- from kFoldedVersion on
   record::Access access = record::Access::Unknown;
   bool carries = false;        // it was seen to belong to the operation (chaos/tap/link_calls.h)
   bool follows_write = false;  // its sender usually writes to a file just before it
@@ -160,12 +136,10 @@ struct OperationShape {
 // ErrorKind::Usage, with the key, for anything that observation_json() cannot have returned.
 [[nodiscard]] Result<Observation> parse_observation(const json& object);
 
-// Of a run of an experiment with `observe: true` that ObservingScript drove, as that version of
-// explore.json has it.
+// Of a run of an experiment with `observe: true` that ObservingScript drove.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
                                                    const experiment::Experiment& experiment,
-                                                   const OperationShape& shape,
-                                                   std::uint64_t version);
+                                                   const OperationShape& shape);
 
 inline constexpr std::size_t kMostRecoveryPoints = 1000;
 

@@ -2,7 +2,7 @@
 // a recovery, a failover or a fee bump.
 //
 // Invariant: such a call is left out only if it changes nothing and belongs to no operation, or if
-// the tool may have made it. `verify` reads them again, so this is part of the format.
+// the tool may have made it.
 #pragma once
 
 #include <cstddef>

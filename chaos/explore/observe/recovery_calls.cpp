@@ -116,9 +116,8 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
 // Chooses the filter for a call from all recoveries of its part.
 class Filters {
  public:
-  Filters(const std::vector<ProcessCalls>& processes, bool names_folders)
+  explicit Filters(const std::vector<ProcessCalls>& processes)
       : fixed_(filters_of_fixed_files(processes)) {
-    if (!names_folders) return;
     for (const ProcessCalls& process : processes) {
       for (const RestartedCall& one : process.calls) {
         if (!process.may_repair_at(one.at_us)) continue;
@@ -155,7 +154,6 @@ class Filters {
   }
 
  private:
-  // The same for all files before kUnrelatedFilesVersion.
   static std::string unnumbered_name(const RestartedCall& one) {
     return std::filesystem::path(one.subject.unnumbered).filename();
   }
@@ -320,16 +318,11 @@ void renew_changes(const RestartedCall& one, std::set<FileChange>& untested, Rep
 class PartSightings {
  public:
   PartSightings(const std::string& part, const std::vector<ProcessCalls>& processes,
-                const Observation& observation, bool is_waived, std::uint64_t version)
-      : part_(part),
-        observation_(observation),
-        version_(version),
-        tests_whole_start_(version >= kAllRepairsVersion && !is_waived),
-        tests_late_repairs_(version >= kLateRepairsVersion && !is_waived),
-        filters_(processes, version >= kAllRecoveryCallsVersion) {}
+                const Observation& observation, bool is_waived)
+      : part_(part), observation_(observation), tests_repairs_(!is_waived), filters_(processes) {}
 
   void add(const ProcessCalls& process) {
-    std::vector<RepairSigns> signs = tests_late_repairs_
+    std::vector<RepairSigns> signs = tests_repairs_
                                          ? repair_signs(process, filters_, observation_)
                                          : std::vector<RepairSigns>(process.calls.size());
     std::map<std::pair<std::string, bool>, std::uint64_t> passes;  // by point, and if it is usual
@@ -344,22 +337,18 @@ class PartSightings {
       const bool counts = process.recovers_at(one.at_us) || signs[i].any();
       const bool is_early = counts && process.is_early(one.at_us);
       const bool is_repeat = one.repeats > 0;
-      if (is_repeat && version_ < kLaterPassesVersion) {
-        if (is_early) leave_out(one, filters_.of(one.call));
-        continue;
-      }
       const std::optional<std::string> usual =
           usual_filter({&observation_.steps, &observation_.background}, part_, one.call);
-      if (usual && version_ < kAllRecoveryCallsVersion) continue;
       const std::string filter = filter_of(one, usual, is_early);
       const Step step = step_of_last(part_, std::span(process.calls).first(i + 1), filter);
       // Each operation may have a file of its own, so those files count like repeats.
       const bool is_limited = is_repeat || (usual && !is_early);
       const std::uint64_t pass = ++passes[{step.point, usual.has_value()}];
       const bool has_no_limit = needs_kill_at_any_pass(one, signs[i], usual, is_early);
-      const bool is_listed = !is_limited || pass <= listed_passes() || has_no_limit;
-      const bool is_in_reach = is_early || step.occurrence <= listed_passes() || has_no_limit;
-      if (!(is_listed && is_in_reach) && version_ >= kEachFileChangeVersion)
+      const bool is_listed = !is_limited || pass <= record::PartLine::kListedCalls || has_no_limit;
+      const bool is_in_reach =
+          is_early || step.occurrence <= record::PartLine::kListedCalls || has_no_limit;
+      if (!(is_listed && is_in_reach))
         untested.insert(signs[i].new_changes.begin(), signs[i].new_changes.end());
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
@@ -371,16 +360,14 @@ class PartSightings {
                                     is_unusual_call(one.call, usual, filters_)))
           seen.is_too_late = true;
         // A timer may make the same call later, and a kill there does not test the start.
-        const bool is_background =
-            tests_late_repairs_ && usual && !is_of_operations(one.call, filter);
+        const bool is_background = tests_repairs_ && usual && !is_of_operations(one.call, filter);
         if ((signs[i].is_unusual || is_background) &&
             one.at_us <= process.restart.ready_us.value_or(0))
           seen.rules_by_change[before_ready()].insert(process.restart.rule);
         seen.is_usual = seen.is_usual || usual;
         seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call, filter);
       }
-      if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) && counts)
-        leave_out(one, filter);
+      if ((!is_listed || one.repeats > 1) && counts) leave_out(one, filter);
     }
   }
 
@@ -391,16 +378,11 @@ class PartSightings {
   }
 
  private:
-  [[nodiscard]] std::uint64_t listed_passes() const {
-    return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
-  }
-
   // The operations of a correct program overwrite, shorten and remove files, such as a write-ahead
   // log. The number of that call varies, so no cell could meet such a change.
   [[nodiscard]] bool needs_kill_at_any_pass(const RestartedCall& one, const RepairSigns& signs,
                                             const std::optional<std::string>& usual,
                                             bool is_early) const {
-    if (version_ < kEachFileChangeVersion) return false;
     if (std::ranges::any_of(is_early ? one.changes : signs.new_changes,
                             &FileChange::is_newly_empty))
       return true;
@@ -436,15 +418,13 @@ class PartSightings {
     const bool finds_empty_file = std::ranges::any_of(one.changes, [](const FileChange& change) {
       return change.kind == FileChange::Kind::Emptied && change.when == FileChange::When::Just;
     });
-    if (!is_early) return tests_late_repairs_ ? wide_filter(one.call) : filters_.of(one.call);
-    if (one.call.name == "fsync" && (tests_whole_start_ || finds_empty_file)) return "";
-    return tests_whole_start_ ? wide_filter(one.call) : filters_.of(one.call);
+    if (is_early && one.call.name == "fsync" && (tests_repairs_ || finds_empty_file)) return "";
+    return tests_repairs_ ? wide_filter(one.call) : filters_.of(one.call);
   }
 
   [[nodiscard]] bool is_of_operations(const power::NamedCall& call,
                                       const std::string& filter) const {
-    return version_ >= kLaterPassesVersion &&
-           usual_filter({&observation_.steps}, part_, call) == filter;
+    return usual_filter({&observation_.steps}, part_, call) == filter;
   }
 
   Sightings& sight(const ProcessCalls& process, const RestartedCall& one, const Step& step) {
@@ -465,15 +445,15 @@ class PartSightings {
   void add_start_call(std::size_t rule, const RestartedCall& one, const std::string& filter,
                       Sightings& seen) const {
     std::set<FileChange> changes = one.changes;
-    if (tests_whole_start_ && filter.empty()) changes.insert(one.subject);
+    if (tests_repairs_ && filter.empty()) changes.insert(one.subject);
     for (const FileChange& change : changes) {
       if (one.of_leftovers.contains(change)) continue;
       seen.rules_by_change[change].insert(rule);
-      if (tests_whole_start_ || change.is_newly_empty()) seen.needed_changes.insert(change);
+      if (tests_repairs_ || change.is_newly_empty()) seen.needed_changes.insert(change);
     }
     seen.provoked.rules.insert(rule);
     seen.early_rules.insert(rule);
-    seen.needs_kill = tests_whole_start_ || !seen.needed_changes.empty();
+    seen.needs_kill = tests_repairs_ || !seen.needed_changes.empty();
     ++seen.in_start;
   }
 
@@ -494,19 +474,16 @@ class PartSightings {
 
   const std::string& part_;
   const Observation& observation_;
-  const std::uint64_t version_;
-  const bool tests_whole_start_;  // a rare call may be a repair of a file that is not compared
-  const bool tests_late_repairs_;
+  const bool tests_repairs_;  // a rare call may be a repair of a file that is not compared
   const Filters filters_;
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all_;
   std::map<std::string, Step> left_out_;  // by point: those with passes that are not in `all_`
 };
 
 Status add_calls_of(const std::string& part, const CallsByPart& recorded, const RunFaults& faults,
-                    const Observation& observation, bool is_waived, std::uint64_t version,
-                    RecoveryCalls& out) {
+                    const Observation& observation, bool is_waived, RecoveryCalls& out) {
   const std::vector<ProcessCalls> processes =
-      restarted_processes(part, recorded.at(part), faults, observation, is_waived, version);
+      restarted_processes(part, recorded.at(part), faults, observation, is_waived);
   for (const ProcessCalls& process : processes) {
     if (const record::FaultLine* next = process.next) {
       if (next->sent_us <= process.restart.ready_us.value_or(next->sent_us))
@@ -515,7 +492,7 @@ Status add_calls_of(const std::string& part, const CallsByPart& recorded, const 
     }
     count_names(part, process, observation, out.names);
   }
-  PartSightings sightings(part, processes, observation, is_waived, version);
+  PartSightings sightings(part, processes, observation, is_waived);
   for (const ProcessCalls& process : processes) {
     const auto is_cut_off = [&process](const RestartedCall& one) {
       return one.is_beyond_limit && process.recovers_at(one.at_us);
@@ -528,9 +505,7 @@ Status add_calls_of(const std::string& part, const CallsByPart& recorded, const 
   }
   const auto crashes = std::ranges::count_if(
       processes, [](const ProcessCalls& one) { return is_crash(one.restart); });
-  sightings.add_to(
-      out, static_cast<std::size_t>(crashes),
-      version >= kLateRepairsVersion ? shared_files(part, recorded) : std::set<std::string>());
+  sightings.add_to(out, static_cast<std::size_t>(crashes), shared_files(part, recorded));
   return {};
 }
 
@@ -550,34 +525,25 @@ bool has_own_work(const Observation& observation, const std::string& part) {
 Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                           const Observation& observation,
                                           const std::vector<std::string>& parts,
-                                          const std::vector<std::string>& waived,
-                                          std::uint64_t version) {
+                                          const std::vector<std::string>& waived) {
   RecoveryCalls out;
   if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return out;
   const Result<RunFaults> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
-  const auto missed = read_not_intercepted(run_dir, observation, parts);
-  if (!missed) return missed.error();
   CallsByPart recorded;
   for (const std::string& part : parts) {
-    Result<std::vector<RestartedCall>> calls =
-        read_restarted_calls(run_dir, part, observation, version);
+    Result<std::vector<RestartedCall>> calls = read_restarted_calls(run_dir, part, observation);
     if (!calls) return calls.error();
     recorded[part] = std::move(calls).value();
   }
   for (const std::string& part : parts) {
     const bool is_waived = std::ranges::count(waived, part) > 0;
-    const Status added =
-        add_calls_of(part, recorded, *faults, observation, is_waived, version, out);
+    const Status added = add_calls_of(part, recorded, *faults, observation, is_waived, out);
     if (!added) return added.error();
-    const auto name_part = [&](UntriedCall::Reason reason) {
-      out.untried.emplace_back().reason = reason;
+    if (std::ranges::any_of(recorded.at(part), &RestartedCall::files_left_out)) {
+      out.untried.emplace_back().reason = UntriedCall::Reason::FilesLeftOut;
       out.untried.back().step.via = part;
-    };
-    if (version < kLaterPassesVersion && std::ranges::count(*missed, part) > 0)
-      name_part(UntriedCall::Reason::NotIntercepted);
-    if (std::ranges::any_of(recorded.at(part), &RestartedCall::files_left_out))
-      name_part(UntriedCall::Reason::FilesLeftOut);
+    }
   }
   return out;
 }

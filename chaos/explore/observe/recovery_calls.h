@@ -2,8 +2,7 @@
 // had succeeded again, and the unusual ones for some seconds more. A crash there can damage what
 // the first crash left intact.
 //
-// Invariant: each call is a step or is listed as untried. `verify` reads them again, so this is
-// part of the format.
+// Invariant: each call is a step or is listed as untried.
 #pragma once
 
 #include <cstdint>
@@ -25,20 +24,12 @@ namespace roulette::chaos::explore {
 struct UntriedCall {
   // LikeOperation: it came before the part was ready, and operations make it too. A kill may hit
   // one of theirs instead, so it counts as tried only by one of `early_rules`.
-  // NotIntercepted: only before kLaterPassesVersion.
   // FilesLeftOut: a change to one of the part's files may have gone unseen.
   // Late: it may be a repair, but came long after the restart or after many like it, or its file
   // may have a random name.
-  enum class Reason : std::uint8_t {
-    Seldom,
-    Repeated,
-    NotIntercepted,
-    LikeOperation,
-    FilesLeftOut,
-    Late
-  };
+  enum class Reason : std::uint8_t { Seldom, Repeated, LikeOperation, FilesLeftOut, Late };
   Reason reason = Reason::Seldom;
-  Step step;  // its `via` is the part; with NotIntercepted and FilesLeftOut, that is all
+  Step step;  // its `via` is the part; with FilesLeftOut, that is all
 };
 
 // Where a kill must meet a change, the strictest first.
@@ -82,13 +73,12 @@ struct RecoveryCalls {
   NameUses names;
 };
 
-// Of these parts, as this version of explore.json reads them. An error if a recovery made more
-// calls than the run has recorded. Each unusual call and each change needs a kill, but of the
-// `waived` parts only a call that recurs and a file that is newly empty before the part is ready.
+// An error if a recovery of these parts made more calls than the run has recorded. Each unusual
+// call and each change needs a kill, but of the `waived` parts only a call that recurs and a file
+// that is newly empty before the part is ready.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                                         const Observation& observation,
                                                         const std::vector<std::string>& parts,
-                                                        const std::vector<std::string>& waived,
-                                                        std::uint64_t version);
+                                                        const std::vector<std::string>& waived);
 
 }  // namespace roulette::chaos::explore

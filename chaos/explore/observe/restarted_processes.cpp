@@ -49,10 +49,8 @@ std::string without_random_words(const std::string& path, const std::string& par
   return padded != path && is_matched_alike("fsync") && is_matched_alike("rename") ? padded : path;
 }
 
-Result<FileNames> read_file_names(const std::string& run_dir, const std::string& part,
-                                  std::uint64_t version) {
+Result<FileNames> read_file_names(const std::string& run_dir, const std::string& part) {
   std::set<std::string> paths;
-  if (version < kUnrelatedFilesVersion) return FileNames(paths, version);
   const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& line) {
     if (line.part != part) return;
     paths.emplace(line.subject);
@@ -60,7 +58,7 @@ Result<FileNames> read_file_names(const std::string& run_dir, const std::string&
       paths.insert(list->begin(), list->end());
   });
   if (!read) return read.error();
-  return FileNames(paths, version);
+  return FileNames(paths);
 }
 
 // Each operation may replace or remove a numbered file of its own, and those are not told apart.
@@ -152,8 +150,7 @@ void watch_late_repairs(ProcessCalls& process, const RunFaults& faults,
 }
 
 // The paths that are not temporary: a rename has replaced them, or they were synced twice.
-std::set<std::string> paths_in_use(const std::vector<ProcessCalls>& processes,
-                                   std::uint64_t version) {
+std::set<std::string> paths_in_use(const std::vector<ProcessCalls>& processes) {
   std::set<std::string> out;
   for (const ProcessCalls& process : processes) {
     std::set<std::string> synced;         // since their last rename
@@ -162,8 +159,7 @@ std::set<std::string> paths_in_use(const std::vector<ProcessCalls>& processes,
       const std::vector<std::string>& paths = one.call.paths;
       if (one.fails || paths.empty()) continue;
       if (paths.size() > 1) synced.erase(paths.front());
-      if (paths.size() > 1 && one.repeats > 1 && version >= kEachFileChangeVersion)
-        often_renamed.insert(paths.front());
+      if (paths.size() > 1 && one.repeats > 1) often_renamed.insert(paths.front());
       if (paths.size() == 1 && often_renamed.contains(paths.back())) continue;
       if (paths.size() > 1 || !synced.insert(paths.back()).second) out.insert(paths.back());
     }
@@ -317,12 +313,11 @@ std::optional<std::string> usual_filter(std::initializer_list<const std::vector<
 
 Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_dir,
                                                         const std::string& part,
-                                                        const Observation& observation,
-                                                        std::uint64_t version) {
+                                                        const Observation& observation) {
   const auto read_path = [&](const std::string& path) {
-    return version < kLateRepairsVersion ? path : without_random_words(path, part, observation);
+    return without_random_words(path, part, observation);
   };
-  const Result<FileNames> names = read_file_names(run_dir, part, version);
+  const Result<FileNames> names = read_file_names(run_dir, part);
   if (!names) return names.error();
   std::vector<RestartedCall> out;
   std::set<std::string> renamed;  // the targets so far
@@ -356,17 +351,16 @@ std::set<std::string> shared_files(const std::string& part, const CallsByPart& a
 std::vector<ProcessCalls> restarted_processes(const std::string& part,
                                               const std::vector<RestartedCall>& recorded,
                                               const RunFaults& faults,
-                                              const Observation& observation, bool is_waived,
-                                              std::uint64_t version) {
+                                              const Observation& observation, bool is_waived) {
   std::vector<ProcessCalls> out;
   for (const record::FaultLine* restart : restarts_of(faults, part)) {
     const record::FaultLine* next = next_fault(*restart, faults);
     out.push_back({*restart, next, calls_after(*restart, next, recorded)});
   }
-  const std::set<std::string> in_use = paths_in_use(out, version), reused = reused_files(recorded);
+  const std::set<std::string> in_use = paths_in_use(out), reused = reused_files(recorded);
   for (ProcessCalls& process : out) {
     join_many_files(process);
-    if (version >= kLateRepairsVersion && !is_waived) {
+    if (!is_waived) {
       watch_late_repairs(process, faults, observation);
       mark_leftovers(process, in_use);
       repeat_removals_at_renames(process, reused);

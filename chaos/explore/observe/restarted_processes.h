@@ -76,10 +76,9 @@ struct ProcessCalls {
     std::initializer_list<const std::vector<Step>*> lists, const std::string& part,
     power::NamedCall call);
 
-// From kLateRepairsVersion on, its paths have padded UUIDs, unless an observed point names them.
+// Its paths have padded UUIDs, unless an observed point names them.
 [[nodiscard]] Result<std::vector<RestartedCall>> read_restarted_calls(
-    const std::string& run_dir, const std::string& part, const Observation& observation,
-    std::uint64_t version);
+    const std::string& run_dir, const std::string& part, const Observation& observation);
 
 using CallsByPart = std::map<std::string, std::vector<RestartedCall>>;
 // Those that this part and another one have both synced or renamed, by FileChange::identity().
@@ -88,7 +87,7 @@ using CallsByPart = std::map<std::string, std::vector<RestartedCall>>;
 // The result refers to `faults`.
 [[nodiscard]] std::vector<ProcessCalls> restarted_processes(
     const std::string& part, const std::vector<RestartedCall>& recorded, const RunFaults& faults,
-    const Observation& observation, bool is_waived, std::uint64_t version);
+    const Observation& observation, bool is_waived);
 
 // Those of `parts` whose calls the observing run intercepted, and this run did not.
 [[nodiscard]] Result<std::vector<std::string>> read_not_intercepted(

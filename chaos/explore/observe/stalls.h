@@ -26,9 +26,6 @@ using EffectTimes = std::map<std::string, std::int64_t>;
                                                   const EffectTimes& effects,
                                                   const Observation& observation);
 
-// The first version of explore.json that learns a lease from read_outage_ms().
-inline constexpr std::uint64_t kOutageLeaseVersion = 5;
-
 // For operations that take effect with their response: the longest time from one of these kills
 // until a new operation was accepted. Unless the victim is `spare`, only beyond its return.
 [[nodiscard]] Result<std::uint32_t> read_outage_ms(const std::string& run_dir,

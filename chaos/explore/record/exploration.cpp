@@ -18,7 +18,6 @@ namespace {
 
 bool is_closed(const Exploration& exploration) {
   const std::vector<RunEntry>& runs = exploration.runs;
-  if (exploration.version < kMeasuredVersion) return true;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     const bool closes = runs[i].purpose == Purpose::Close && runs[i].verdict == "pass";
     if (!closes && is_last_of_copy(exploration, i)) return false;
@@ -39,28 +38,24 @@ bool ends_at_recovery_call(const Cell& cell) {
          experiment::parse_call_point(last.trigger->point);
 }
 
-bool end_alike(const Cell& one, const Cell& other, std::uint64_t version) {
+bool end_alike(const Cell& one, const Cell& other) {
   if (one.rules.empty() || other.rules.empty()) return false;
   const CellRule& last = one.rules.back();
   const CellRule& its = other.rules.back();
   return last.during_recovery && its.during_recovery && last.trigger && last.kind == its.kind &&
-         last.trigger == its.trigger &&
-         (version < kAllRecoveryCallsVersion ||
-          ends_at_recovery_call(one) == ends_at_recovery_call(other));
+         last.trigger == its.trigger && ends_at_recovery_call(one) == ends_at_recovery_call(other);
 }
 
 bool is_excused(const Exploration& exploration, const Cell& cell) {
   const auto has_held = [&](const Cell& other) {
-    return other.result.status == record::CellStatus::Exercised &&
-           end_alike(cell, other, exploration.version);
+    return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
   };
-  if (exploration.version < kFoldedVersion ||
-      cell.result.status != record::CellStatus::Unreachable ||
+  if (cell.result.status != record::CellStatus::Unreachable ||
       std::ranges::none_of(exploration.cells, has_held))
     return false;
   const Observation& seen = exploration.observation;
   const CellTrigger& trigger = *cell.rules.back().trigger;
-  if (exploration.version >= kAllRecoveryCallsVersion && ends_at_recovery_call(cell)) return true;
+  if (ends_at_recovery_call(cell)) return true;
   const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
   return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
 }
@@ -84,26 +79,31 @@ bool is_under_way(const Exploration& exploration, std::size_t run) {
                               [&gap](const Cell& cell) { return cell.result.id == gap; });
 }
 
-judge::VerdictKind verdict_of(const Exploration& exploration) {
-  using record::CellStatus;
-  bool failed = !exploration.findings.empty(), held = !exploration.cells.empty();
-  held = held && is_closed(exploration);
+bool have_all_held(const Exploration& exploration) {
   std::set<std::pair<std::string, std::string>> passed;  // a run's folder, and one of its cells
   for (const RunEntry& run : exploration.runs) {
-    failed = failed || run.verdict == "fail";
     if (run.verdict != "pass" || run.folder.empty()) continue;
     for (const std::string& id : run.cells) passed.emplace(run.folder, id);
   }
-  for (const Cell& cell : exploration.cells) {
+  const auto has_held = [&](const Cell& cell) {
     const record::CellResult& result = cell.result;
-    failed =
-        failed || result.status == CellStatus::Failed || result.status == CellStatus::Suspected;
-    if (is_excused(exploration, cell)) continue;
-    held = held && result.status == CellStatus::Exercised &&
-           passed.contains({result.run_folder, result.id});
-  }
-  if (failed) return judge::VerdictKind::Fail;
-  return held ? judge::VerdictKind::Pass : judge::VerdictKind::Inconclusive;
+    return is_excused(exploration, cell) || (result.status == record::CellStatus::Exercised &&
+                                             passed.contains({result.run_folder, result.id}));
+  };
+  return !exploration.cells.empty() && std::ranges::all_of(exploration.cells, has_held);
+}
+
+judge::VerdictKind verdict_of(const Exploration& exploration) {
+  const auto has_failed = [](const Cell& cell) {
+    return cell.result.status == record::CellStatus::Failed ||
+           cell.result.status == record::CellStatus::Suspected;
+  };
+  if (!exploration.findings.empty() || std::ranges::any_of(exploration.cells, has_failed) ||
+      std::ranges::count(exploration.runs, "fail", &RunEntry::verdict) > 0)
+    return judge::VerdictKind::Fail;
+  const bool passes = exploration.older ? exploration.older->states_pass
+                                        : is_closed(exploration) && have_all_held(exploration);
+  return passes ? judge::VerdictKind::Pass : judge::VerdictKind::Inconclusive;
 }
 
 RepetitionRate rate_of(const Exploration& exploration, const ExplorationFinding& finding) {

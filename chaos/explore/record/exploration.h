@@ -2,9 +2,8 @@
 //
 // Invariant: the verdict is `pass` only if there are cells, every one is held, and no run failed.
 // A cell is held only if a run that passed has proven each of its faults. One that did not reach a
-// call which only faults provoke is excused by a held cell that did, after another fault. From
-// version 3 on, the last run of each copy must also be a closing run that passed
-// (chaos/explore/closing.h).
+// call which only faults provoke is excused by a held cell that did, after another fault. The
+// last run of each copy must also be a closing run that passed (chaos/explore/closing.h).
 #pragma once
 
 #include <cstdint>
@@ -21,18 +20,7 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 14;     // 1 had no network faults
-inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
-inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
-// The first with a closing run, measured times, and findings that are grouped and have a rate.
-inline constexpr std::uint64_t kMeasuredVersion = 3;
-// The first with a survey, with outages, and whose `untested` names kinds that were not requested.
-inline constexpr std::uint64_t kSurveyVersion = 4;
-// The first whose result counts every repetition, and names all that was left out.
-inline constexpr std::uint64_t kFullResultVersion = 5;
-inline constexpr std::uint64_t kUntriedTakeoversVersion = 12;  // the first with that key
-// The first in which a pause without a takeover must outlast a failover, for a signer too.
-inline constexpr std::uint64_t kTakeoverPausesVersion = 13;
+inline constexpr std::uint64_t kExplorationVersion = 14;
 inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
@@ -126,6 +114,11 @@ struct RepetitionRate {
   std::uint32_t failed_early = 0;  // not among `runs` either: their cells cannot be the cause
 };
 
+// An explore.json of an earlier version keeps its verdict, unless it lists a failure.
+struct OlderFormat {
+  bool states_pass = false;
+};
+
 struct Exploration {
   std::string id;  // see exploration_id.h; its runs have the tags "explore:ID", "explore-run:N"
   std::string title;
@@ -149,14 +142,15 @@ struct Exploration {
   std::vector<ExplorationFinding> findings;
   // Why the last call ended: "the budget of 5 minutes is used up". Empty during a call.
   std::string ending;
-  std::uint64_t version = kExplorationVersion;  // of the format that it began with
+  std::uint64_t version = kExplorationVersion;  // only for its file and its id
+  std::optional<OlderFormat> older = {};
 };
 
 // Whether its last fault is at a system call, after a fault that restarts a part.
 [[nodiscard]] bool ends_at_recovery_call(const Cell& cell);
 // Whether both end with the same second fault at the same pass. A procedure can make the same
 // system call as a recovery, but neither stands for the other.
-[[nodiscard]] bool end_alike(const Cell& one, const Cell& other, std::uint64_t version);
+[[nodiscard]] bool end_alike(const Cell& one, const Cell& other);
 // It has missed a call that only a fault causes, or a system call of a recovery, and another cell
 // that ends alike has held.
 [[nodiscard]] bool is_excused(const Exploration& exploration, const Cell& cell);
@@ -168,6 +162,8 @@ struct Exploration {
 // Whether the last call had started it, and had not seen its end when it last saved. A run that an
 // earlier call left behind is not.
 [[nodiscard]] bool is_under_way(const Exploration& exploration, std::size_t run);
+// Whether there are cells, and each is excused or has held in a run that passed.
+[[nodiscard]] bool have_all_held(const Exploration& exploration);
 [[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
 [[nodiscard]] RepetitionRate rate_of(const Exploration& exploration,
                                      const ExplorationFinding& finding);

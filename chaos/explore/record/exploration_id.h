@@ -1,7 +1,7 @@
 // The id of an exploration. Every run has it in its `tags`, and so has the audit log.
 //
-// Invariant: from version 3 on it is 16 random hex digits, and 16 of a digest of those, the version
-// and the explored file. So neither can be changed afterwards without changing every run's records.
+// Invariant: it is 16 random hex digits, and 16 of a digest of those, the version and the
+// explored file. So neither can be changed afterwards without changing every run's records.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,6 @@
 
 namespace roulette::chaos::explore {
 
-inline constexpr std::uint64_t kBoundIdVersion = 3;
 inline constexpr std::size_t kIdHalfDigits = 16;
 
 [[nodiscard]] inline std::string bound_id(const std::string& random_half,
@@ -24,9 +23,9 @@ inline constexpr std::size_t kIdHalfDigits = 16;
   return random_half + to_hex(crypto::sha256(as_bytes(text))).substr(0, kIdHalfDigits);
 }
 
-// False for an exploration of an earlier release, whose id says nothing.
+// False for the short id of the first versions, which says nothing.
 [[nodiscard]] inline bool needs_bound_id(const Exploration& exploration) {
-  return exploration.version >= kBoundIdVersion || exploration.id.size() > kIdHalfDigits;
+  return !exploration.older || exploration.id.size() > kIdHalfDigits;
 }
 
 [[nodiscard]] inline bool has_bound_id(const Exploration& exploration) {

@@ -146,8 +146,8 @@ void members(MaybeConst<Cell> auto& cell, std::uint64_t version, auto& member) {
   member("danger", cell.danger);
   member("cost_ms", cell.cost_ms);
   member("attempts", cell.attempts);
-  if (version >= kMeasuredVersion) member("waited_ms", cell.waited_ms);
-  if (version >= kSurveyVersion) member("surveyed", cell.surveyed);
+  if (version >= 3) member("waited_ms", cell.waited_ms);
+  if (version >= 4) member("surveyed", cell.surveyed);
 }
 
 void members(MaybeConst<TimeSpent> auto& spent, std::uint64_t /*version*/, auto& member) {
@@ -168,9 +168,9 @@ void members(MaybeConst<RunEntry> auto& run, std::uint64_t version, auto& member
   member("summary", run.summary);
   member("started_s", run.started_s);
   member("took_s", run.took_s);
-  if (version >= kMeasuredVersion) member("spent", run.spent);
-  if (version >= kMeasuredVersion) member("copy", run.copy);
-  if (version >= kLaterPassesVersion) member("failed_early", run.failed_early);
+  if (version >= 3) member("spent", run.spent);
+  if (version >= 3) member("copy", run.copy);
+  if (version >= 7) member("failed_early", run.failed_early);
 }
 
 void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version, auto& member) {
@@ -183,7 +183,7 @@ void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version
   member("repeated_run", finding.repeated_run);
   member("reproduction", finding.reproduction);
   member("after_s", finding.after_s);
-  if (version < kMeasuredVersion) return;
+  if (version < 3) return;
   member("mechanism", finding.mechanism);
   member("decisive_step", finding.decisive_step);
   member("also_runs", finding.also_runs);
@@ -197,22 +197,20 @@ void members(MaybeConst<Exploration> auto& exploration, std::uint64_t version, a
   member("programs_sha256", exploration.programs_sha256);
   member("seed", exploration.seed);
   member("used_s", exploration.used_s);
-  if (version >= kMeasuredVersion) member("left_s", exploration.left_s);
+  if (version >= 3) member("left_s", exploration.left_s);
   member("ending", exploration.ending);
   member("findings", exploration.findings);
   member("runs", exploration.runs);
   member("rows", exploration.rows);
   member("cells", exploration.cells);
   member("not_planned", exploration.not_planned);
-  if (version >= kSkippedKindsVersion) member("skipped", exploration.skipped);
-  if (version >= kSkippedKindsVersion) member("untested", exploration.untested);
-  if (version >= kFoldedVersion) member("unapproved", exploration.unapproved);
-  if (version >= kFoldedVersion) member("spared_parts", exploration.spared_parts);
-  if (version >= kMeasuredVersion) member("waivers", exploration.waivers);
-  if (version >= kAllRecoveryCallsVersion)
-    member("untried_recoveries", exploration.untried_recoveries);
-  if (version >= kUntriedTakeoversVersion)
-    member("untried_takeovers", exploration.untried_takeovers);
+  if (version >= 3) member("skipped", exploration.skipped);
+  if (version >= 3) member("untested", exploration.untested);
+  if (version >= 3) member("unapproved", exploration.unapproved);
+  if (version >= 3) member("spared_parts", exploration.spared_parts);
+  if (version >= 3) member("waivers", exploration.waivers);
+  if (version >= 6) member("untried_recoveries", exploration.untried_recoveries);
+  if (version >= 12) member("untried_takeovers", exploration.untried_takeovers);
   member("observation", exploration.observation);
 }
 
@@ -428,6 +426,7 @@ Exploration load_exploration(const std::string& text) {
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;
   out.version = version;
+  if (version < kExplorationVersion) out.older = OlderFormat{stated == "pass"};
   load(read, "", version, out);
   for (Cell& cell : out.cells) cell.victim = stored_victim(cell);
   check_references(out);

@@ -58,7 +58,6 @@ std::string copy_words(const Exploration& exploration) {
 
 // The points that the runs could not offer to the plan.
 std::string unobserved_words(const Exploration& exploration) {
-  if (exploration.version < kFullResultVersion) return "";
   const Observation& seen = exploration.observation;
   std::string out;
   if (!seen.not_intercepted.empty())
@@ -75,8 +74,7 @@ std::string unobserved_words(const Exploration& exploration) {
 
 bool lacks_only_closing_run(const Exploration& exploration) {
   return !exploration.cells.empty() &&
-         count_cells(results_of(exploration), CellStatus::Exercised) == exploration.cells.size() &&
-         exploration.version >= kMeasuredVersion;
+         count_cells(results_of(exploration), CellStatus::Exercised) == exploration.cells.size();
 }
 
 std::string repeated_cells_words(const ExplorationFinding& finding) {
@@ -105,8 +103,7 @@ std::string measured_cause(const Exploration& exploration, const ExplorationFind
   const RepetitionRate rate = rate_of(exploration, finding);
   const std::string cells = repeated_cells_words(finding);
   const std::string share = std::to_string(rate.failed) + " of " + counted(rate.runs, "run");
-  const std::string more =
-      exploration.version >= kFullResultVersion ? uncounted_runs_words(rate) : "";
+  const std::string more = uncounted_runs_words(rate);
   if (rate.failed < rate.runs)
     return "It failed in " + share + " of " + cells + more +
            ", so it also depends on timing or on earlier runs:";
@@ -119,7 +116,7 @@ std::string measured_cause(const Exploration& exploration, const ExplorationFind
 std::string unrepeated_cause(const Exploration& exploration, const ExplorationFinding& finding) {
   const RepetitionRate rate = rate_of(exploration, finding);
   const std::string cells = repeated_cells_words(finding);
-  if (exploration.version < kFullResultVersion || rate.runs + rate.inconclusive == 0)
+  if (rate.runs + rate.inconclusive == 0)
     return "It was seen once, and has not been repeated. Suspected:";
   if (rate.runs == 0)
     return "It was seen once, and " + counted(rate.inconclusive, "run") + " of " + cells +
@@ -176,9 +173,7 @@ std::string summary_of(const Exploration& exploration) {
   if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally +
            (lacks_only_closing_run(exploration) ? ", and no closing run has passed" : "") +
-           (exploration.version >= kFullResultVersion
-                ? left_out
-                : waiver_words(exploration) + copy_words(exploration));
+           left_out;
   const std::vector<ExplorationFinding>& findings = exploration.findings;
   if (findings.empty())
     return "A run failed, and its cause has not been isolated: " + tally + copy_words(exploration);
@@ -240,7 +235,7 @@ std::vector<std::string> time_uses_of(const Exploration& exploration) {
     seconds["the watch at the end of each run: the workload's hold and deadline"] += spent.watch_s;
     seconds["starting and stopping the system"] += run.took_s - spent.cells_s() - spent.watch_s;
   }
-  if (!is_measured || exploration.version < kMeasuredVersion) return {};
+  if (!is_measured) return {};
   std::vector<std::pair<std::string, double>> uses(seconds.begin(), seconds.end());
   std::ranges::stable_sort(uses, {}, [](const auto& use) { return -use.second; });
   std::vector<std::string> out;
@@ -310,9 +305,7 @@ std::string cause_of(const Exploration& exploration, const ExplorationFinding& f
   if (std::string cause = lasting_cause(rate_of(exploration, finding)); !cause.empty())
     return cause;
   if (finding.repeated_run.empty()) return unrepeated_cause(exploration, finding);
-  if (exploration.version >= kMeasuredVersion) return measured_cause(exploration, finding);
-  return finding.cells.size() == 1 ? "Caused by this cell alone:"
-                                   : "Caused by these cells together:";
+  return measured_cause(exploration, finding);
 }
 
 std::string recurrence_of(const ExplorationFinding& finding) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iostream>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/search.h"
+#include "chaos/judge/stated_verdict.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/utf8.h"
 #include "common/crypto/hash.h"
@@ -30,6 +32,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMostStemBytes = 100;
+constexpr char kOlderRelease[] =
+    "an earlier release began it. It is unchanged, and can still be explained and bundled";
 constexpr char kStackFile[] = "stack";  // has the Stack::data_identity() of its runs
 
 Exploration new_exploration(const experiment::Experiment& explored) {
@@ -51,6 +55,7 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   if (old.experiment_sha256 != wanted.experiment_sha256) return "it explored another file";
   if (old.seed != wanted.seed) return "it has another seed";
   if (old.programs_sha256 != wanted.programs_sha256) return "a part's program has changed";
+  if (old.older) return kOlderRelease;
   if (finding_to_repeat(old) != nullptr) return "";
   if (has_reproduction(old) && !options.keep_going)
     return "it ended with a finding, and --keep-going was not given";
@@ -58,6 +63,15 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   if (old.cells.empty()) return "it did not get as far as a plan";
   if (options.observe) return "--observe was given";
   return std::ranges::any_of(old.cells, is_open) || needs_closing_run(old) ? "" : "it is complete";
+}
+
+// Releases with other rules have written the same version of explore.json.
+bool has_runs_of_older_rules(const Exploration& old, const fs::path& folder) {
+  return std::ranges::any_of(old.runs, [&folder](const RunEntry& run) {
+    std::ifstream file(folder / run.folder / "verdict.json");
+    const auto stated = judge::read_stated(std::string(std::istreambuf_iterator<char>(file), {}));
+    return stated && stated->rules < judge::kCurrentRules;
+  });
 }
 
 // Every system that has had faults needs its later runs, which may show the damage.
@@ -225,6 +239,7 @@ Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored
   Result<Exploration> old = read_exploration(*path);
   if (!old) return old.error();
   std::string why = why_not_continued(*old, wanted, options);
+  if (why.empty() && has_runs_of_older_rules(*old, *path)) why = kOlderRelease;
   if (why.empty()) why = why_other_copies(*old, *path, options);
   const Result<std::string> stack = stack_identity(explored);
   if (!stack) return stack.error();

@@ -1,8 +1,8 @@
 // The folder of an exploration: found again by a later call, or made new.
 //
-// Invariants: only one process works in it. An exploration is continued only on the same file, seed
-// and programs, and never once it is complete, so an old result is not reported as a new one.
-// Nothing is overwritten or deleted to make room.
+// Invariants: only one process works in it. An exploration is continued only on the same file,
+// seed, programs and rules, and never once it is complete, so an old result is not reported as a
+// new one. Nothing is overwritten or deleted to make room.
 #pragma once
 
 #include <cstdint>

@@ -335,7 +335,7 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
   else
     take_error(run, run.end ? taken.error() : run.end.error());
   if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
-  if (state_.version >= kMeasuredVersion) state_.left_s = std::round(time_left_s());
+  state_.left_s = std::round(time_left_s());
   if (run.end) add_strength(run.end->verdict);
   const Status kept = targets::both(taken, save_strength());  // first, because the views show it
   return targets::both(kept, folder_.save());
@@ -372,11 +372,11 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   entry.folder = "runs" / fs::path(end.run_dir).filename();
   entry.verdict = judge::verdict_name(end.verdict.verdict);
   entry.summary = end.verdict.summary;
-  if (state_.version >= kMeasuredVersion) note_waivers(end.verdict, state_.waivers);
+  note_waivers(end.verdict, state_.waivers);
   Result<RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
   if (!outcome) return outcome.error();
   entry.spent = outcome->spent;
-  if (state_.version >= kLaterPassesVersion && outcome->failed_early()) entry.failed_early = true;
+  if (outcome->failed_early()) entry.failed_early = true;
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
   const bool is_clean_survey = trial_.purpose == Purpose::Survey &&
                                end.verdict.verdict == judge::VerdictKind::Inconclusive &&
@@ -394,7 +394,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   for (const Cell& cell : state_.cells) {
     if (cell.result.status == record::CellStatus::Exercised &&
         cell.result.run_folder == outcome->folder)
-      update_untested(workload_, cell, end.verdict, state_.version, state_.untested);
+      update_untested(workload_, cell, end.verdict, state_.untested);
   }
   if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction(entry.folder);
   if (trial_.purpose == Purpose::Observe)
@@ -419,8 +419,7 @@ void ExploreStrategy::add_and_warn(const CellPlan& plan) {
 }
 
 Status ExploreStrategy::plan(const std::string& run_dir) {
-  Result<Observation> observation =
-      read_observation(run_dir, explored_, workload_.operation, state_.version);
+  Result<Observation> observation = read_observation(run_dir, explored_, workload_.operation);
   if (!observation) return observation.error();
   if (observation->operations == 0)
     return Error{ErrorKind::Preflight,
@@ -439,7 +438,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
     state_.not_planned.push_back(sentence);
   waive_untapped(explored_, scope_, state_.waivers);
   waive_repairs(scope_, state_.waivers);
-  state_.untested = first_untested(workload_, scope_, state_.version);
+  state_.untested = first_untested(workload_, scope_);
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")

@@ -22,8 +22,6 @@ namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr double kLeastWatchS = 10;
-constexpr std::uint32_t kLeastEvictionMs =
-    1500;  // part of the format, so not the planner's constant
 
 // The last hold is followed by the watches of open_orders.h. The last orders are sent meanwhile.
 double time_after_cells_s(const PayoutPlan& plan) {
@@ -58,22 +56,6 @@ std::uint32_t retry_timeout_ms(const experiment::ClientPlan& client) {
 }
 
 // ---- the faults of the chain and of customers ----
-
-// Stored explorations were verified against this list, so it does not follow the kinds.
-std::vector<explore::RequiredKind> required_payment_kinds(const experiment::ExploreScope& scope,
-                                                          bool creates_customers) {
-  const explore::RequiredKind after_kill{
-      .kind = "evict",
-      .follows_kill = true,
-      .least_down_ms = std::min(kLeastEvictionMs, scope.pause_ms)};
-  const explore::RequiredKind confirm{
-      .kind = "confirm", .follows_kill = true, .precedes_restart = true};
-  const explore::RequiredKind overdraw{.kind = kOverdrawFault,
-                                       .victim = {explore::TargetKind::Workload, kCustomersTarget},
-                                       .is_needed = creates_customers};
-  return {{"hold-blocks"}, {"evict"},  after_kill, {"reorganise"},
-          {"lag"},         {"orphan"}, confirm,    overdraw};
-}
 
 explore::WorkloadHold block_hold() {
   return {kMostChainFaultMs,
@@ -171,8 +153,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   };
   out.kinds = chain_kinds(payout_plan(*system).chain.confirmations);
   const auto& customers = payout_plan(*system).payment.customers;
-  const bool creates_customers = customers && customers->can_create;
-  if (creates_customers) out.kinds.push_back(overdraw_cells());
+  if (customers && customers->can_create) out.kinds.push_back(overdraw_cells());
   for (const experiment::PartPlan& part : system->parts) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }
@@ -209,10 +190,6 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.harmless_doubts = {
       "floor-paid",      "hold-missing",      "mined-during-hold",      "too-few-signatures",
       "watch-too-short", "perhaps-paid-late", "no-order-outside-faults"};
-  out.required = [creates_customers](const experiment::ExploreScope& scope,
-                                     const explore::Topology& /*topology*/) {
-    return required_payment_kinds(scope, creates_customers);
-  };
   return out;
 }
 

@@ -50,7 +50,7 @@ std::optional<CellDraft> rejoin_cell(const PlanContext& context, const Situation
   return CellDraft{{*crash, *probe}, explore::kOnceEach + 1, at.length_ms};
 }
 
-// No turn lasts longer than an approval covers. `verify` requires it of stored explorations.
+// No turn lasts longer than an approval covers.
 std::uint32_t threshold_hold_ms(const SigningPlan& plan, const ExploreScope& scope) {
   return std::min(survivor_hold_ms(plan),
                   std::max(scope.pause_ms, plan.objectives.outage_ms + kOutageMarginMs));
@@ -108,24 +108,6 @@ std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum
   if (!can_probe(quorum, context.topology))
     return {"probes: members in pods need `kubernetes.agent`"};
   return {};
-}
-
-std::vector<explore::RequiredKind> required_probes(const SigningPlan& plan,
-                                                   const ExploreScope& scope,
-                                                   const Topology& topology) {
-  const experiment::QuorumPlan& quorum = plan.quorum;
-  std::vector<explore::RequiredKind> out;
-  if (can_probe_threshold(quorum, topology))
-    out.push_back({.kind = kThresholdProbe, .least_hold_ms = threshold_hold_ms(plan, scope)});
-  else
-    out.push_back({.kind = kThresholdProbe, .is_needed = false});
-  if (!can_probe_rejoin(quorum, scope, topology)) {
-    out.push_back({.kind = kRejoinProbe, .is_needed = false});
-    return out;
-  }
-  for (const std::string& member : quorum.parts)
-    out.push_back({kRejoinProbe, {explore::TargetKind::Part, member}});
-  return out;
 }
 
 // The member that the judge takes each tap for.
@@ -188,9 +170,6 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "threshold-endpoint-unknown",
                          "too-few-signatures"};
   out.summary_doubts = {"probe-without-evidence"};
-  out.required = [system = explored.system](const ExploreScope& scope, const Topology& topology) {
-    return required_probes(signing_plan(*system), scope, topology);
-  };
   return out;
 }
 
