@@ -50,6 +50,7 @@ Result<RunningTap> status_of(const std::string& control) {
 }
 
 Status check_running_tap(const RunningTap& tap, const std::string& to) {
+  if (tap.outdated) return missing("the tap at " + tap.listen + " " + kOutdatedTap);
   if (same_place(tap.to, to)) return {};
   return Error{ErrorKind::Refused, "the tap at " + tap.listen + " leads to " + tap.to +
                                        "; end it first: roulette tap stop " + tap.listen};
@@ -141,7 +142,7 @@ Result<std::string> describe_tap(const std::string& listen, const std::string& t
   }
   if (const Status fits = check_running_tap(*running, to); !fits) return fits.error();
   if (running->held) return missing("another run holds the tap at " + listen);
-  return running->outdated ? line + "; it " + kOutdatedTap : line;
+  return line;
 }
 
 Status stop_tap(const std::string& listen) {

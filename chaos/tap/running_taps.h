@@ -17,8 +17,7 @@ namespace roulette::chaos::tap {
 
 // Said of a tap that was left running during an upgrade.
 inline constexpr const char* kOutdatedTap =
-    "was started by an older version, which reads fewer protocols and has fewer faults: stop it "
-    "with `roulette tap stop` and start it again";
+    "was started by an older version: stop it with `roulette tap stop` and start it again";
 
 // The control socket of the tap that listens there. Makes the folder.
 [[nodiscard]] Result<std::string> tap_control(const std::string& listen);

@@ -338,9 +338,6 @@ struct Tap::State final : TapGate {
     if (what == "status") {
       say(speaker, {{"told", "status"},
                     {"protocol", kTapProtocol},
-                    {"observes", true},
-                    {"follows", true},
-                    {"outages", true},
                     {"listen", place.listen},
                     {"to", place.to},
                     {"pid", ::getpid()},

@@ -25,10 +25,8 @@ struct SocketAddress;  // tap_address.h
 inline constexpr Duration kTapLease = seconds(2);
 inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open files is low
 inline constexpr std::size_t kMaxTapMemory = 256 * 1024 * 1024;
-// Of the control channel. Version 1 did not report senders, unread traffic or its own version.
-// Version 2 read only HTTP/1.x, and knew neither a file's own points nor transactions.
-// Version 3 did not read MySQL, and had no error answers.
-inline constexpr int kTapProtocol = 4;
+// Of the control channel. A run refuses a tap of an older version.
+inline constexpr int kTapProtocol = 5;
 inline constexpr std::size_t kMaxTapPoints = 64;
 // As a point's occurrence: every matching message is held under a new, negative number, so that the
 // holder can count over several taps.

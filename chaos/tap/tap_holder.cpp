@@ -54,9 +54,8 @@ struct TapHolder::State {
   std::optional<runtime::Timer> renewal;
   TapRoute route;
   std::set<std::string> unread;
-  bool lost = false, saw_message = false, outdated = false, sampled = false;
-  bool observes = false, follows = false, has_outages = false;  // the tap can
-  std::set<std::int64_t> outages;                               // that it has confirmed
+  bool lost = false, saw_message = false, sampled = false;
+  std::set<std::int64_t> outages;  // that it has confirmed
 
   State(runtime::EventLoop& l, std::string n, Hooks h, std::unique_ptr<TapChannel> c)
       : loop(l), name(std::move(n)), hooks(std::move(h)), channel(std::move(c)) {}
@@ -112,10 +111,6 @@ struct TapHolder::State {
       observer->on_link(report.at("link").get<std::int64_t>(), route_in(report));
       order({{"do", "traced"}, {"link", report.at("link")}});
     }
-    if (what == "refused" && !observes)
-      lose_it(
-          "it was started by an older version, which cannot record for `observe`: stop it with "
-          "`roulette tap stop` and start it again");
   }
 
   void hear(const json& report) {
@@ -123,9 +118,6 @@ struct TapHolder::State {
       const std::string what = report.at("told").get<std::string>();
       if (what == "message" || what == "hit") saw_message = true;
       if (what == "hit") route = route_in(report);
-      if (what == "status") observes = report.value("observes", false);
-      if (what == "status") follows = report.value("follows", false);
-      if (what == "status") has_outages = report.value("outages", false);
       if (what == "silent") outages.insert(report.at("outage").get<std::int64_t>());
       if (observer) hear_observed(what, report);
       if (what == "message")
@@ -141,7 +133,7 @@ struct TapHolder::State {
       else if (what == "interfered" && hooks.on_interference)
         hooks.on_interference("tap " + name + ": " + report.at("what").get<std::string>());
       else if (what == "status" && report.value("protocol", 1) < kTapProtocol)
-        outdated = true;
+        lose_it(std::string("it ") + kOutdatedTap);
       else if (what == "sampled")
         sampled = true;
       else if (what == "guarded")
@@ -149,7 +141,7 @@ struct TapHolder::State {
       else if (what == "lapsed")
         lose_it("its lease lapsed, and everything passed since");
       else if (what == "refused")
-        lose_it(outdated ? std::string("it ") + kOutdatedTap : report.at("why").get<std::string>());
+        lose_it(report.at("why").get<std::string>());
     } catch (const json::exception& error) {
       lose_it(error.what());
     }
@@ -216,7 +208,6 @@ void TapHolder::end_fault(std::uint32_t id, Healed healed) {
 
 void TapHolder::begin_outage(std::int64_t id, bool of_server,
                              const std::vector<std::string>& clients) {
-  if (!state_->has_outages) return;
   auto next = clients.begin();
   for (bool first = true; std::exchange(first, false) || next != clients.end();) {
     const auto from = std::exchange(next, next + std::min(kClientsInOrder, clients.end() - next));
@@ -232,7 +223,7 @@ bool TapHolder::has_confirmed_outage(std::int64_t id) const {
 }
 
 void TapHolder::end_outage(std::int64_t id) {
-  if (state_->has_outages) state_->order({{"do", "end-outage"}, {"outage", id}});
+  state_->order({{"do", "end-outage"}, {"outage", id}});
 }
 
 const TapRoute& TapHolder::route() const {
@@ -241,7 +232,6 @@ const TapRoute& TapHolder::route() const {
 
 std::string TapHolder::blind_spots() const {
   const std::string tap = "tap " + state_->name;
-  if (state_->outdated) return tap + " " + kOutdatedTap;
   std::vector<std::string> reasons;
   if (!state_->unread.empty())
     reasons.push_back("passed traffic that it cannot read (" + joined(state_->unread, "; ") +
@@ -275,15 +265,11 @@ void TapHolder::observe(Observer observer) {
 }
 
 void TapHolder::follow(Instant requested, const std::vector<std::string>& marks) {
-  if (state_->follows) state_->order({{"do", "follow"}, {"t_us", requested.us}, {"marks", marks}});
+  state_->order({{"do", "follow"}, {"t_us", requested.us}, {"marks", marks}});
 }
 
 void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,
                     std::int64_t occurrence, std::int64_t own_since_us) {
-  if (own_since_us != 0 && !state_->follows)
-    return state_->lose_it(
-        "it was started by an older version, which cannot wait for `own` messages: stop it with "
-        "`roulette tap stop` and start it again");
   state_->order({{"do", "arm"},
                  {"point", point},
                  {"method", method},

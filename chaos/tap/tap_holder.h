@@ -68,9 +68,9 @@ class TapHolder {
 
   // The file's own points, which last as long as the lease. Call it before arm().
   void define(const std::vector<experiment::OwnPoint>& points);
-  // Until the lease ends. A tap of an older version cannot do it, and is reported as lost.
+  // Until the lease ends.
   void observe(Observer observer);
-  // The tap looks for the marks of this new operation. A tap of an older version does not.
+  // The tap looks for the marks of this new operation.
   void follow(Instant requested, const std::vector<std::string>& marks);
   // Holds the `occurrence`-th message from now on that has the name `method`: a request, or an
   // answer that reports success. Once. With `own_since_us`, only the messages of followed
@@ -95,7 +95,6 @@ class TapHolder {
 
   // A machine is about to lose its power. It has the tap's server, or these ends of connections to
   // the tap. Their other ends hear nothing until end_outage() or the end of the lease resets them.
-  // A tap of an older version is not asked.
   void begin_outage(std::int64_t id, bool of_server, const std::vector<std::string>& clients);
   [[nodiscard]] bool has_confirmed_outage(std::int64_t id) const;
   void end_outage(std::int64_t id);

@@ -145,13 +145,15 @@ class Taps(unittest.TestCase):
         status = {"told": "status", "listen": listen, "to": to, "pid": 2, "links": 0, "held": False}
 
         def answer():
-            for _ in range(3):  # a dry run checks the tap, and then describes it
+            for _ in range(3):  # a dry run may ask twice
                 with control.accept()[0] as asking:
                     asking.recv(4096)
                     asking.send(json.dumps(status).encode() + b"\n")
         threading.Thread(target=answer, daemon=True).start()
         self.assertIn("older version", self.tool("tap", "list").stdout)
-        self.assertIn("older version", self.dry_run(listen, to).stdout)
+        refused = self.dry_run(listen, to)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("older version", refused.stdout + refused.stderr)
 
 
 if __name__ == "__main__":

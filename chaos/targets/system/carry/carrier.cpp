@@ -97,10 +97,6 @@ class AgentCarrier final : public Carrier {
     while (!(problem = obstacle(hosts)).empty() && loop_.now() < until)
       static_cast<void>(loop_.run_until([] { return false; }, kCarrierPingInterval));
     if (!problem.empty()) return Error{ErrorKind::Preflight, "via: " + problem};
-    // An agent of an earlier release lacks the service.
-    const Result<json> pinged =
-        link_.load()->ask(kCarryService, "stream", {{"stream", 0}}, agent::kLease);
-    if (!pinged) return pinged.error().with_context("via");
     checked_ = true;
     return {};
   }
