@@ -31,7 +31,7 @@ void set_fault_keys(json& schema, bool of_cluster) {
       SharedParameter& shared =
           parameters.try_emplace(one.name, SharedParameter{one.least, one.most}).first->second;
       shared.least = std::min(shared.least, one.least);
-      shared.most = std::max({shared.most, one.most, one.most_in_schema});
+      shared.most = std::max(shared.most, one.most);
       if (shared.meaning.empty()) shared.meaning = one.meaning;
       shared.kinds.push_back("`" + kind->name + "`");
     }

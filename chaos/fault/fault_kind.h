@@ -61,10 +61,9 @@ struct FaultParameter {
   std::uint32_t least = 0, most = 0;
   bool optional = false;
   ParameterUnit unit = ParameterUnit::Milliseconds;
-  std::uint32_t most_in_schema = 0;  // only where the published schema admits more than `most`
-  bool on_cluster = true;            // false: only a file with `system` may give it
-  bool needs_point = false;          // only a rule that waits for a point may give it
-  const char* meaning = "";          // for the schema; of kinds that share the name, one states it
+  bool on_cluster = true;    // false: only a file with `system` may give it
+  bool needs_point = false;  // only a rule that waits for a point may give it
+  const char* meaning = "";  // for the schema; of kinds that share the name, one states it
 };
 
 struct FaultTraits {

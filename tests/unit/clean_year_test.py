@@ -95,10 +95,10 @@ class Completeness(Scripted):
         report = self.expect(2, "not the runs after the last of them")
         self.assertEqual(self.recovery_control(report)["services"], [])
 
-    def test_a_governed_year_of_an_earlier_release_needs_no_governance_key(self):
+    def test_a_governed_year_of_an_earlier_release_needs_the_governance_key(self):
         del self.year.file["governance"], self.year.log.deed["logs_verdict"]
         self.year.run("good")
-        self.expect(0, "only up to the last bundle")
+        self.expect(2, "not the runs after the last of them", "only up to the last bundle")
 
     def test_an_early_day_is_chosen_for_the_report(self):
         self.year.run("good")

@@ -567,25 +567,21 @@ TEST_CASE("an approved exploration of a signer binds probes, recoveries and the 
                 "explores another file");
 }
 
-TEST_CASE("an approval that lacks a default kind runs without it, and with no longer pause") {
-  json file = payout_file();
-  const Exploration plan(file, true, "SIGTERM");
+TEST_CASE("an approved exploration has no longer pause than its approval") {
+  const Exploration plan(payout_file());
   engine::RunOptions options;
   options.govern = plan.folder.path.string();
   const experiment::ExploreScope scope =
       engine::approved_scope(plan.explored, experiment::explore_scope(plan.explored).value(),
                              options)
           .value();
-  CHECK(scope.unapproved == std::vector<std::string>{"SIGTERM"});
-  CHECK((scope.allows("SIGKILL") && !scope.allows("SIGTERM")));
   CHECK(scope.most_pause_ms == 4000);
-  CHECK(plan.seconds_left().value() == 60U);
-  CHECK(engine::checked_plan(plan.folder.path, plan.facts).ok());
-  CHECK_FALSE(
-      plan.allows(plan.run(at_turn({{"target", {{"part", "payout"}}}, {"signal", "SIGTERM"}}))));
+}
 
-  file["extensions"][0]["explore"]["also"] = json::array({"SIGTERM"});
-  CHECK_FALSE(Exploration(file, true, "SIGTERM").seconds_left().ok());
+TEST_CASE("an approval that lacks a kind of fault does not allow the exploration") {
+  const Exploration plan(payout_file(), true, "SIGTERM");
+  CHECK_FALSE(plan.seconds_left().ok());
+  CHECK_FALSE(engine::checked_plan(plan.folder.path, plan.facts).ok());
 }
 
 TEST_CASE("the approved minutes of an exploration are shared by all its runs") {

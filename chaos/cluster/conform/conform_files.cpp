@@ -87,9 +87,7 @@ runtime::TlsIdentity Files::identity(ProcessName name) const {
 }
 
 runtime::TlsIdentity Files::coordinator(std::uint16_t index) const {
-  const runtime::TlsIdentity wanted = identity({Role::Coordinator, index});
-  std::error_code unknown;
-  return fs::exists(wanted.certificate_file, unknown) ? wanted : identity(kCoordinator);
+  return identity({Role::Coordinator, index});
 }
 
 Bytes payee(std::uint8_t number) {

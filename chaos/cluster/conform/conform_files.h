@@ -27,7 +27,6 @@ struct Files {
   std::shared_ptr<RequestSigner> client;    // may pay from "alpha"
 
   [[nodiscard]] runtime::TlsIdentity identity(ProcessName name) const;
-  // Coordinator 0 where the files, written by an older version, have no other.
   [[nodiscard]] runtime::TlsIdentity coordinator(std::uint16_t index = 0) const;
 };
 

@@ -83,41 +83,23 @@ Result<json> widest_run(const experiment::Experiment& explored) {
   return run;
 }
 
-// Removes from a footprint the kinds that another lacks, except those in `kept`, and returns them.
-std::vector<std::string> drop_unnamed_kinds(json& footprint, const json& other,
-                                            const std::vector<std::string>& kept) {
-  std::vector<std::string> out;
-  for (const auto& [kind, most_ms] : footprint.at("kinds").items()) {
-    if (!other.at("kinds").contains(kind) && std::ranges::count(kept, kind) == 0)
-      out.push_back(kind);
-  }
-  for (const std::string& kind : out) footprint.at("kinds").erase(kind);
-  return out;
-}
-
 struct ExploreApproval {
   json run;                     // the widest that it allows
   json kinds = json::object();  // the longest of each, in ms
-  std::vector<std::string> unapproved = {};
   std::uint32_t left_s = 0;
 };
 
-// Of the plans that explore this file: a valid one with time left, the most kinds, and the newest.
-// A kind that the file asks for by name is never left out.
+// Of the plans that explore this file: a valid one with time left, and the newest.
 ExploreApproval best_approval(const evidence::govern::GovernanceState& state, const json& widest,
-                              const std::vector<std::string>& requested, std::int64_t now) {
+                              std::int64_t now) {
   ExploreApproval best{widest};
-  std::optional<std::tuple<bool, bool, std::ptrdiff_t>> best_rank;
+  std::optional<std::tuple<bool, bool>> best_rank;
   for (const auto& [number, plan] : state.plans()) {
     if (!evidence::govern::explores_file_of(plan.facts, widest)) continue;
-    const json& approved = plan.facts.at(evidence::govern::kExplore);
-    ExploreApproval one{widest, approved.at("kinds")};
-    one.unapproved =
-        drop_unnamed_kinds(one.run.at(evidence::govern::kFootprint), approved, requested);
-    const std::tuple rank(state.plan_defect(number, one.run, now).empty(),
-                          state.remaining_s(number) > 0, -std::ssize(one.unapproved));
+    const std::tuple rank(state.plan_defect(number, widest, now).empty(),
+                          state.remaining_s(number) > 0);
     if (best_rank && rank < *best_rank) continue;
-    best = std::move(one);
+    best.kinds = plan.facts.at(evidence::govern::kExplore).at("kinds");
     best_rank = rank;
   }
   return best;
@@ -140,7 +122,7 @@ Result<std::optional<ExploreApproval>> approval_of(const experiment::Experiment&
   if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
   const evidence::govern::GovernanceState& state = log.state;
   const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), state.last_at());
-  ExploreApproval out = best_approval(state, *widest, scope->requested, now);
+  ExploreApproval out = best_approval(state, *widest, now);
   if (const std::string why = evidence::govern::run_defect(state, out.run, now); !why.empty())
     return Error{ErrorKind::Preflight,
                  refused + why +
@@ -200,10 +182,6 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   const PlanKind kind = kind_of(plan);
   Result<json> drawn = facts_of(*experiment, kind);
   if (!drawn) return Error{ErrorKind::Preflight, drawn.error().message};
-  // An earlier release knew fewer kinds.
-  if (kind == PlanKind::Exploration && evidence::govern::is_valid_exploration(plan))
-    drop_unnamed_kinds(drawn->at(evidence::govern::kExplore), plan.at(evidence::govern::kExplore),
-                       {});
   for (const char* key : {"kind", "schedule", "targets", "blast_radius", "strikes",
                           evidence::govern::kSearch, evidence::govern::kExplore}) {
     if (plan.contains(key) && drawn->at(key) != plan.at(key))
@@ -244,7 +222,7 @@ Result<experiment::ExploreScope> approved_scope(const experiment::Experiment& ex
   const Result<std::optional<ExploreApproval>> approval = approval_of(explored, options);
   if (!approval) return approval.error();
   if (!*approval) return scope;
-  experiment::ExploreScope out = experiment::with_unapproved(scope, (*approval)->unapproved);
+  experiment::ExploreScope out = scope;
   for (const auto& [name, most_ms] : (*approval)->kinds.items()) {
     const fault::FaultKind* kind = fault::find_fault(name);
     if (kind != nullptr && kind->effect == fault::FaultEffect::Pauses && out.allows(name))

@@ -36,7 +36,7 @@ enum class PlanKind : std::uint8_t { Run, Search, Exploration };
 
 // The longest `workload.duration_s` that the next run of this file's exploration may have; 0 if the
 // approved minutes are used up. Nothing if no governance applies. Preflight, with the reason, if no
-// approved plan covers the file's scope now, apart from default kinds that it does not name.
+// approved plan covers the file's scope now.
 [[nodiscard]] Result<std::optional<std::uint32_t>> approved_seconds(
     const experiment::Experiment& explored, const RunOptions& options);
 // The file's scope within that plan, with the same error.

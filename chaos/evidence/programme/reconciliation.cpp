@@ -226,9 +226,7 @@ void LogReconciliation::finish() {
     out_.add(Gravity::Missing, "",
              "the bundles have different audit logs, and anybody can create one: name yours under "
              "`governance`");
-  // A year of earlier releases, which had no `governance`, keeps its exit code.
-  else if (file_.governance.empty() &&
-           std::ranges::any_of(out_.logged_runs, &LoggedRun::logs_verdict))
+  else if (file_.governance.empty() && !out_.logged_runs.empty())
     out_.add(Gravity::Missing, "",
              "the bundles have an audit log, but not the runs after the last of them: name its "
              "folder and fingerprint under `governance`");

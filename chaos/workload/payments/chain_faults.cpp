@@ -276,7 +276,6 @@ void register_chain_faults(experiment::Registry& registry) {
                                     .least = 1,
                                     .most = kMostDepth,
                                     .unit = fault::ParameterUnit::Count,
-                                    .most_in_schema = kMostConfirmations,
                                     .meaning = "The number of blocks."};
   add_chain_fault(registry, ChainAction::HoldBlocks,
                   {kHoldBlocks, "Mine no block while a payment is unconfirmed.",
