@@ -202,7 +202,7 @@ Result<Victim> PartVictims::leader() {
 
 int PartVictims::signal(const Victim& victim, int number) {
   if (number == SIGSTOP) return pause(victim.name);
-  return end_part(victim.name, number == SIGKILL,
+  return end_part(victim.name, number == SIGKILL ? Transition::Dying : Transition::Stopping,
                   [number](Part& part, const Part::Done& gone) { return part.kill(number, gone); });
 }
 
@@ -211,7 +211,7 @@ std::optional<Duration> PartVictims::grace_period(const Victim& victim) const {
 }
 
 int PartVictims::remove_pod(const Victim& victim, PodRemoval how) {
-  return end_part(victim.name, false,
+  return end_part(victim.name, Transition::Stopping,
                   [how](Part& part, const Part::Done& gone) { return part.remove(how, gone); });
 }
 
@@ -221,7 +221,7 @@ std::string PartVictims::removal_obstacle(const Victim& victim, PodRemoval how) 
   return removable == nullptr ? "" : removable->removal_obstacle(how);
 }
 
-int PartVictims::end_part(const std::string& name, bool killed,
+int PartVictims::end_part(const std::string& name, Transition transition,
                           const std::function<Status(Part&, const Part::Done&)>& send) {
   if (!system_.faults_allowed) return -EAGAIN;
   FaultObserver& observer = *system_.observer;
@@ -235,8 +235,8 @@ int PartVictims::end_part(const std::string& name, bool killed,
   system_.check(sent);
   if (!sent) return -ESRCH;
   member.up = false;
-  member.dying = member.faulted = true;
-  member.killed = killed;
+  member.faulted = true;
+  member.transition = transition;
   member.awaited = member.started = false;
   changed_();
   return 0;
@@ -245,12 +245,13 @@ int PartVictims::end_part(const std::string& name, bool killed,
 int PartVictims::cut_power(const Victim& victim) {
   Member& member = members_.at(victim.name);
   if (!member.part.plan().needs.power_loss) return -EOPNOTSUPP;
-  const int sent = end_part(victim.name, true, [this](Part& part, const Part::Done& gone) {
-    taps_.begin_outage(part);
-    Status killed = part.kill(SIGKILL, gone);
-    if (!killed) taps_.outages().end(part.plan().name);
-    return killed;
-  });
+  const int sent =
+      end_part(victim.name, Transition::Dying, [this](Part& part, const Part::Done& gone) {
+        taps_.begin_outage(part);
+        Status killed = part.kill(SIGKILL, gone);
+        if (!killed) taps_.outages().end(part.plan().name);
+        return killed;
+      });
   if (sent != 0) return sent;
   member.without_power = member.has_lost_data = true;
   member.part.call_watch()->sync_gate().close();
@@ -320,7 +321,7 @@ bool PartVictims::lacks_image(const Victim& victim, const std::string& image) co
 }
 
 int PartVictims::replace_image(const Victim& victim, const std::string& image) {
-  return end_part(victim.name, false, [&image](Part& part, const Part::Done& gone) {
+  return end_part(victim.name, Transition::Stopping, [&image](Part& part, const Part::Done& gone) {
     return part.replace_image(image, gone);
   });
 }
@@ -376,7 +377,8 @@ int PartVictims::pause(const std::string& name) {
     return -ESRCH;
   }
   member.up = false;
-  member.dying = member.killed = member.was_paused = true;
+  member.transition = Transition::Pausing;
+  member.was_paused = true;
   member.awaited = false;  // Part waits for one thing at a time; resume() asks again
   member.paused = remote ? kRemotePid : found->pid;
   if (!remote) own ? on_guarded(found->pid) : taps_.guard(*found);
@@ -396,7 +398,7 @@ void PartVictims::on_guarded(pid_t pid) {
 }
 
 void PartVictims::on_paused(const std::string& name, const Status& paused) {
-  members_.at(name).dying = false;
+  members_.at(name).transition = Transition::None;
   system_.check(paused);
   taps_.release_waiting();
   changed_();
@@ -424,7 +426,7 @@ Status PartVictims::resume(const Victim& victim) {
 
 void PartVictims::on_gone(const std::string& name, const Status& gone) {
   Member& member = members_.at(name);
-  member.dying = false;
+  member.transition = Transition::None;
   system_.check(gone);
   taps_.release_waiting();
   changed_();
@@ -503,7 +505,9 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
 void PartVictims::restore(const std::string& name) {
   Member& member = members_.at(name);
   if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
-  const auto has_ended = [&] { return !member.dying && !member.without_power; };
+  const auto has_ended = [&] {
+    return member.transition == Transition::None && !member.without_power;
+  };
   const bool tried = member.given_up || (member.started && !member.awaited);
   if (!member.faulted || tried || member.may_be_paused) return;
   if (!await_part(member, has_ended, kPartEndLimit)) return;

@@ -81,20 +81,27 @@ class PartVictims final : public Victims,
                           public TakesRecords,
                           public TracksWorkloadFaults {
  public:
+  // What a fault has ordered, until the part is seen to be gone or paused.
+  enum class Transition : std::uint8_t { None, Stopping, Dying, Pausing };
+
   struct Member {
     Member(runtime::EventLoop& loop, const experiment::PartPlan& plan, const std::string& log,
            Places* places)
         : part(loop, plan, log, places) {}
+    // Held messages and calls wait for it. A part that is stopping may need one of them to stop.
+    [[nodiscard]] bool is_halting() const {
+      return transition == Transition::Dying || transition == Transition::Pausing;
+    }
     Part part;
     bool up = false, is_witness = false;
-    bool dying = false, killed = false;  // after SIGTERM it may need a held message to stop
-    pid_t paused = 0;                    // or about to be; kRemotePid for a remote part
-    bool faulted = false;                // and not back since
-    bool awaited = false;                // on_back() will be called
-    bool started = false;                // by the run, in place of its supervisor
-    bool left_down = false;              // by `recover: {how: none}`
-    bool without_power = false;          // until its end is reported
-    std::unique_ptr<PartDisk> disk;      // if a fault may change its data
+    Transition transition = Transition::None;
+    pid_t paused = 0;                // or about to be; kRemotePid for a remote part
+    bool faulted = false;            // and not back since
+    bool awaited = false;            // on_back() will be called
+    bool started = false;            // by the run, in place of its supervisor
+    bool left_down = false;          // by `recover: {how: none}`
+    bool without_power = false;      // until its end is reported
+    std::unique_ptr<PartDisk> disk;  // if a fault may change its data
     bool was_restarted = false, was_paused = false, has_lost_data = false;  // by this run
     bool may_be_paused = false;  // its last resumption has failed
     bool has_survivors = false;  // the end of the run could not stop it
@@ -200,7 +207,7 @@ class PartVictims final : public Victims,
   void restore(const std::string& name);
   void restore_image(Member& member);
   // `send` ends the part, and calls its argument when it is gone.
-  int end_part(const std::string& name, bool killed,
+  int end_part(const std::string& name, Transition transition,
                const std::function<Status(Part&, const Part::Done&)>& send);
   int pause(const std::string& name);
   void on_paused(const std::string& name, const Status& paused);

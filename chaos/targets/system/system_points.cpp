@@ -112,8 +112,8 @@ void SystemPoints::on_parts_changed() {
   const auto& members = parts_.members();
   for (const auto& [part, traps] : traps_)
     traps->set_enabled(system_.faults_allowed && parts_.runs(part));
-  const bool in_progress = std::ranges::any_of(
-      members, [](const auto& one) { return one.second.dying && one.second.killed; });
+  const bool in_progress =
+      std::ranges::any_of(members, [](const auto& one) { return one.second.is_halting(); });
   std::erase_if(waiting_, [&](const auto& held) {
     const std::string& part = held.first;
     const bool paused = members.at(part).paused != 0;

@@ -144,7 +144,7 @@ QuorumStatus SystemSubject::quorum_status() const {
 
 bool SystemSubject::has_stopping_member() const {
   return std::ranges::any_of(parts_.members(), [this](const auto& one) {
-    return (one.second.dying || one.second.without_power) &&
+    return (one.second.transition != PartVictims::Transition::None || one.second.without_power) &&
            experiment::is_quorum_member(system_.plan, one.first);
   });
 }

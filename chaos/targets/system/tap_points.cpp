@@ -25,7 +25,7 @@ namespace roulette::chaos::targets {
 namespace {
 
 bool is_being_killed(const PartVictims::Member& member) {
-  return member.dying && member.killed && member.paused == 0;
+  return member.transition == PartVictims::Transition::Dying && member.paused == 0;
 }
 
 bool has_point_name(const record::TapMessage& message, const std::string& written) {
@@ -399,8 +399,8 @@ void TapPoints::release(const Victim& by, const Hit& hit) {
 }
 
 void TapPoints::release_waiting() {
-  const auto is_dying = [](const auto& one) { return one.second.dying && one.second.killed; };
-  if (std::ranges::any_of(parts_.members(), is_dying)) return;
+  const auto is_halting = [](const auto& one) { return one.second.is_halting(); };
+  if (std::ranges::any_of(parts_.members(), is_halting)) return;
   for (const auto& [tap, number, lost, killed] : std::exchange(released_, {})) {
     tap::TapHolder& holder = *taps_.at(tap);
     end_hold(number);
