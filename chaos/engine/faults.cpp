@@ -2,19 +2,17 @@
 #include "chaos/engine/faults.h"
 
 #include <algorithm>
-#include <deque>
 #include <functional>
-#include <map>
 #include <set>
 #include <utility>
 
-#include "chaos/engine/fault_record.h"
+#include "chaos/engine/fault_aim.h"
+#include "chaos/engine/fault_turn.h"
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/fault/operation_control.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/run_files.h"
 #include "chaos/targets/victim_capabilities.h"
@@ -27,7 +25,6 @@ constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the
 constexpr Duration kDeferral = milliseconds(100);    // timed faults try again then
 constexpr Duration kRestartLook = milliseconds(10);  // while the next fault keeps a victim down
 constexpr Duration kGapLook = milliseconds(2);       // while the workload delays a fault
-constexpr Duration kLongestGap = seconds(1);
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
@@ -36,34 +33,6 @@ constexpr Duration kLongestPostponement = seconds(30);
 // The other half of fault::kLatestAfterPoint is for the injection itself.
 constexpr Duration kLatestDecision{fault::kLatestAfterPoint.us / 2};
 constexpr char kNoFirstSuccess[] = "it waited for a first operation to succeed, and none did";
-
-enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
-
-struct Instance : TrackedFault {
-  std::size_t position = 0;
-  Phase phase = Phase::Waiting;
-  std::uint32_t deferrals = 0, unknown_senders = 0;
-  std::unique_ptr<runtime::Timer> timer;
-  std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
-  std::string awaited;                            // the point of `after`, until it is passed
-  std::string refusal;                            // why the engine itself last let a hit pass
-  std::string spared;                             // see FaultEngine::spared()
-
-  [[nodiscard]] std::size_t fired() const {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        injections, [](const auto& one) { return one->facts.send_result == 0; }));
-  }
-  // Its occurrence has come, and it waits for another pass.
-  void decline() { let_pass = std::max<std::uint64_t>(let_pass.value_or(0) + 1, plan.occurrence); }
-  [[nodiscard]] bool is_over() const {
-    return phase == Phase::Over &&
-           std::ranges::all_of(injections, [](const auto& one) { return one->over; });
-  }
-};
-
-bool has_victim(const experiment::FaultInstance& plan, const targets::Victim& victim) {
-  return std::count(plan.victims.begin(), plan.victims.end(), victim) > 0;
-}
 
 void undo_once(TrackedInjection& injection) {
   if (const auto undo = std::exchange(injection.undo, nullptr)) undo();
@@ -83,18 +52,18 @@ std::string why_sender_is_missed(const targets::Sender& sender, const std::strin
          "give each instance a tap of its own, or write `other_instance: true`";
 }
 
+// Notes the obstacle for the fault's record.
+bool is_blocked(Instance& instance, const Obstacle& obstacle) {
+  if (obstacle) instance.why_not = *obstacle;
+  return obstacle.has_value();
+}
+
 }  // namespace
 
-struct FaultEngine::State {
+struct FaultEngine::State : FaultInstances {
   runtime::EventLoop& loop;
   runtime::EventLog& log;
-  targets::Victims& victims;
   targets::Points& points;
-  const experiment::Experiment& experiment;
-  std::deque<Instance> instances = {};  // timers keep references
-  // By position in `instances`: those that were injected and may not be over. A long run has
-  // thousands of faults, and few at a time.
-  std::set<std::size_t> active = {};
   std::vector<std::function<void()>> on_request = {};
   std::vector<experiment::FaultInstance> unscheduled = {};
   fault::WorkloadTargets targets = {};
@@ -107,9 +76,9 @@ struct FaultEngine::State {
   std::optional<Instant> postponed_since = {};  // while the schedule waits for a first success
   Duration postponed{};                         // after that
   runtime::Timer first_success{loop, [this] { await_first_success(); }};
-  const experiment::MemberLimit member_limit = experiment::member_limit(experiment);
   const targets::Senders* senders =
       dynamic_cast<const targets::Senders*>(&points);  // none: points are no messages
+  const FaultAim aiming{*this, senders};
 
   class LoggedInjection final : public TrackedInjection {
    public:
@@ -221,7 +190,8 @@ struct FaultEngine::State {
   void due(Instance& instance) {
     if (ended || instance.phase != Phase::Waiting) return;
     if (instance.timed() && !victims.admits_faults()) return postpone(instance);
-    if (waits_for_turn(instance) || waits_for_rollout(instance))
+    if ((has_probes && is_blocked(instance, probe_obstacle(*this, instance, successes))) ||
+        is_blocked(instance, rollout_obstacle(*this, instance, successes)))
       return schedule(instance, loop.now() + kDeferral);
     const std::string& late = instance.late_target;
     if (instance.timed() && (late == experiment::kLeader || late == experiment::kFollower)) {
@@ -258,10 +228,11 @@ struct FaultEngine::State {
 
   void inject_or_defer(Instance& instance) {
     if (instance.phase != Phase::Waiting) return;  // it was given up meanwhile
-    if (!aim(instance, std::nullopt)) return defer(instance);
+    if (is_blocked(instance, aiming.aim(instance, std::nullopt))) return defer(instance);
     if (must_spare_victim(instance)) return take_back(instance);
-    awaits_gap(instance.plan) ? look_for_gap(instance, loop.now() + kLongestGap)
-                              : inject_all(instance);
+    awaits_gap(*this, instance.plan, targets, loop.now())
+        ? look_for_gap(instance, loop.now() + kLongestGap)
+        : inject_all(instance);
   }
 
   void defer(Instance& instance) {
@@ -272,40 +243,13 @@ struct FaultEngine::State {
   void look_for_gap(Instance& instance, Instant until) {
     instance.why_not = "it waited for the requests in flight when the load ended";
     instance.timer = std::make_unique<runtime::Timer>(loop, [this, &instance, until] {
-      if (loop.now() < until && awaits_gap(instance.plan)) return look_for_gap(instance, until);
-      may_hit_victims(instance, std::nullopt) ? inject_all(instance) : defer(instance);
+      if (loop.now() < until && awaits_gap(*this, instance.plan, targets, loop.now()))
+        return look_for_gap(instance, until);
+      if (is_blocked(instance, aiming.check_victims(instance, std::nullopt)))
+        return defer(instance);
+      inject_all(instance);
     });
     instance.timer->arm(loop.now() + kGapLook);
-  }
-
-  // Otherwise a wait could undo an overlap with it that the file has planned.
-  [[nodiscard]] bool leaves_time_for_gap(const Instance& other) const {
-    if (other.is_over()) return true;
-    const fault::Fault& kind = other.plan.fault;
-    if (kind->network != fault::NetworkAction::Delay) return false;
-    const Instant sent{other.injections.front()->facts.sent_us};
-    return loop.now() + kLongestGap < sent + milliseconds(kind.parameters.at(fault::kForMs));
-  }
-
-  [[nodiscard]] bool awaits_gap(const experiment::FaultInstance& plan) const {
-    const auto is_down = [this](const targets::Victim& one) {
-      return experiment::is_quorum_member(*experiment.system, one.name) && !is_available(one);
-    };
-    const auto leaves_time = [this](std::size_t position) {
-      return leaves_time_for_gap(instances[position]);
-    };
-    return may_change_lead(plan) && std::ranges::all_of(active, leaves_time) &&
-           std::ranges::none_of(victims.all(), is_down) && targets.operations->delays_fault();
-  }
-
-  // A cut of a tap may take a member down too.
-  [[nodiscard]] bool may_change_lead(const experiment::FaultInstance& plan) const {
-    if (!experiment.system || targets.operations == nullptr || plan.fault->takes_nothing_down())
-      return false;
-    if (plan.fault->network) return plan.fault->effect != fault::FaultEffect::Slows;
-    return std::ranges::any_of(plan.victims, [this](const targets::Victim& victim) {
-      return experiment::is_quorum_member(*experiment.system, victim.name);
-    });
   }
 
   // Who passes the point that the fault waits for now.
@@ -330,93 +274,6 @@ struct FaultEngine::State {
     instance.phase = Phase::Over;
   }
 
-  // A probe needs a known number of members, so it runs alone, at its place in the schedule.
-  bool waits_for_turn(Instance& instance) const {
-    if (!has_probes) return false;
-    for (const Instance& earlier : instances) {
-      if (&earlier == &instance) break;
-      if (earlier.is_over() || (earlier.probe.empty() && instance.probe.empty())) continue;
-      instance.why_not = "fault " + std::to_string(earlier.plan.id) +
-                         " was not over when the load ended, and a probe never overlaps another "
-                         "fault: raise duration_s";
-      return true;
-    }
-    if (instance.probe.empty()) return false;
-    for (const targets::Victim& one : victims.all()) {
-      if (is_available(one)) continue;
-      instance.why_not = "a probe needs every part up, and " + one.name + " was down";
-      return true;
-    }
-    // A probe restarts members, which could end and so hide an outage that an earlier fault caused.
-    return !instance.in_sequence && &instance != &instances.front() && awaits_success(instance);
-  }
-
-  // See FaultTraits::one_by_one. A sequence keeps all its faults apart in this way.
-  bool waits_for_rollout(Instance& instance) const {
-    if (!instance.plan.fault->one_by_one || instance.in_sequence) return false;
-    for (std::size_t i = instance.position; i-- > 0;) {
-      if (!instances[i].plan.fault->one_by_one) continue;
-      instance.why_not = "fault " + std::to_string(instances[i].plan.id) +
-                         " was not over when the load ended: raise duration_s";
-      return !instances[i].is_over() || awaits_success(instance);
-    }
-    return false;
-  }
-
-  bool awaits_success(Instance& instance) const {
-    if (!instance.successes_before) instance.successes_before = successes;
-    instance.why_not = "no operation succeeded after the fault before it";
-    return instance.successes_before == successes;
-  }
-
-  // Finds a target that only the run can know, and checks the blast radius. If the fault cannot be
-  // injected now, `why_not` has the reason. `by`: who has reached the point.
-  bool aim(Instance& instance, const std::optional<targets::Victim>& by) {
-    const std::string& late = instance.late_target;
-    if (!late.empty()) {
-      const Result<targets::Victim> found = late == experiment::kLeader ? current_leader()
-                                            : late == experiment::kFollower
-                                                ? follower(*rule_of(instance))
-                                                : party_to_message(late);
-      if (!found) instance.why_not = found.error().message;
-      if (!found) return false;
-      const experiment::FaultRule* rule = rule_of(instance);
-      if (rule != nullptr && !rule->target.parts.empty() &&
-          std::ranges::count(rule->target.parts, found->name) == 0) {
-        instance.why_not = "its target was " + found->name + ", which `among` does not list";
-        return false;
-      }
-      instance.plan.victims = {*found};
-    }
-    if (!may_hit_victims(instance, by)) return false;
-    if (const experiment::FaultRule* rule = rule_of(instance); rule != nullptr && !late.empty()) {
-      instance.plan.recover.after_ms =  // as if the file had named the part
-          experiment::recovery_delay_ms(experiment, *rule, instance.plan.victims.front().name);
-    }
-    return true;
-  }
-
-  // If not, `why_not` has the reason, and a target that was found late is open again.
-  bool may_hit_victims(Instance& instance, const std::optional<targets::Victim>& by) {
-    const std::string& late = instance.late_target;
-    if (!within_budget(instance, by) || !within_member_limit(instance)) {
-      instance.why_not = by ? "the blast radius was used up whenever the point was passed"
-                            : "the blast radius was used up whenever it was due";
-      if (!late.empty()) instance.plan.victims = {{late, late}};
-      return false;
-    }
-    if (const auto removal = instance.plan.fault->removal) {
-      auto* pods = victims.as<targets::RemovesPods>();
-      for (const targets::Victim& victim : instance.plan.victims) {
-        instance.why_not = pods == nullptr ? "" : pods->removal_obstacle(victim, *removal);
-        if (instance.why_not.empty()) continue;
-        if (!late.empty()) instance.plan.victims = {{late, late}};
-        return false;
-      }
-    }
-    return true;
-  }
-
   [[nodiscard]] bool must_spare_victim(const Instance& instance) const {
     return !instance.late_target.empty() && instance.plan.fault->ends_victim() &&
            !restartable.empty() && !restartable.contains(instance.plan.victims.front().name);
@@ -435,46 +292,6 @@ struct FaultEngine::State {
     instance.sender.reset();
     instance.refusal.clear();
     instance.deferrals = instance.unknown_senders = 0;
-  }
-
-  [[nodiscard]] Result<targets::Victim> current_leader() const {
-    if (auto* finder = victims.as<targets::FindsLeader>()) return finder->leader();
-    return Error{ErrorKind::Refused, "this system has no leader"};
-  }
-
-  // The first part of `among` that does not lead. The file lists at least two.
-  [[nodiscard]] Result<targets::Victim> follower(const experiment::FaultRule& rule) const {
-    const Result<targets::Victim> leader = current_leader();
-    if (!leader) return leader.error();
-    const std::vector<std::string>& parts = rule.target.parts;
-    const std::string& part = parts.at(parts.front() == leader->name ? 1 : 0);
-    return targets::Victim{part, part};
-  }
-
-  [[nodiscard]] Result<targets::Victim> party_to_message(const std::string& which) const {
-    const targets::Sender sender = senders == nullptr ? targets::Sender{} : senders->sender(which);
-    const std::string& part = which == experiment::kSender ? sender.part : sender.receiver;
-    if (!part.empty()) return targets::Victim{part, part};
-    if (which == experiment::kReceiver)
-      return Error{ErrorKind::Refused,
-                   "the last message at its point went to no single part: `target: receiver` needs "
-                   "a tap directly in front of one of the parts"};
-    return Error{ErrorKind::Refused,
-                 "the last message at its point came from " + sender.described +
-                     ": `target: sender` needs a sender that can be traced to one part"};
-  }
-
-  [[nodiscard]] bool within_member_limit(const Instance& instance) const {
-    std::uint32_t down = 0, hit = 0;
-    for (const std::string& name : member_limit.members) {
-      const targets::Victim member{name, name};
-      if (has_victim(instance.plan, member))
-        ++hit;
-      else if (!is_available(member))
-        ++down;
-    }
-    return hit == 0 || instance.plan.fault->network == fault::NetworkAction::Delay ||
-           hit + down <= (instance.probe.empty() ? member_limit.faults : member_limit.most);
   }
 
   void arm(Instance& instance, std::uint64_t passes) {
@@ -496,67 +313,11 @@ struct FaultEngine::State {
     return instance.due && !rule->during_recovery ? instance.due->us : 1;
   }
 
-  // Those of the group that are down, paused or standing still, plus those this fault would take.
-  bool within_budget(const Instance& instance,
-                     const std::optional<targets::Victim>& held_at_point) const {
-    if (instance.plan.over_budget) return true;
-    std::map<std::string, std::uint32_t> down;  // by group
-    for (const targets::Victim& one : victims.all()) {
-      const bool is_victim = has_victim(instance.plan, one);
-      const bool serving = is_available(one) || (one == held_at_point && !is_under_fault(one)) ||
-                           (is_victim && is_starting(instance, one));
-      if (is_victim && !serving)
-        return false;  // it is down already: killing it again proves nothing
-      if (is_victim || !serving) ++down[one.group];
-    }
-    return instance.plan.fault->network == fault::NetworkAction::Delay ||
-           std::ranges::all_of(instance.plan.victims, [&](const targets::Victim& one) {
-             return down[one.group] <= experiment::most_down(experiment, one.group);
-           });
-  }
-
-  // It serves, and no fault has cut it off or is going to take it down again.
-  [[nodiscard]] bool is_available(const targets::Victim& victim) const {
-    return victims.serving(victim) &&
-           !any_open(victim, [](const fault::Fault& fault, const TrackedInjection&) {
-             return fault->effect == fault::FaultEffect::Cuts || fault->intermittent;
-           });
-  }
-
-  // A fault during recovery may hit a victim that runs again and is not ready yet.
-  [[nodiscard]] bool is_starting(const Instance& instance, const targets::Victim& victim) const {
-    const auto still_down = [](const fault::Fault&, const TrackedInjection& one) {
-      return !one.facts.reaped_us || !one.facts.restarted_us;
-    };
-    return is_second_fault(instance) && !any_open(victim, still_down) &&
-           victims.pid(victim).has_value();
-  }
-
   // See FaultTraits::precedes_restart.
   [[nodiscard]] bool is_kept_down(const Instance& crash) const {
     if (crash.position + 1 == instances.size()) return false;
     const Instance& next = instances[crash.position + 1];
     return next.plan.fault->precedes_restart && !next.is_over();
-  }
-
-  // An earlier fault is still taking effect, so an exit could not be attributed to either.
-  bool is_under_fault(const targets::Victim& victim) const {
-    return any_open(victim, [](const fault::Fault& fault, const TrackedInjection& injection) {
-      return !fault->applies_to(fault::FaultTarget::Token) && !injection.facts.reaped_us;
-    });
-  }
-
-  // Asks for each injection at the victim that is not over, until `ask` says yes.
-  bool any_open(const targets::Victim& victim,
-                const std::function<bool(const fault::Fault&, TrackedInjection&)>& ask) const {
-    for (const std::size_t position : std::vector(active.begin(), active.end())) {
-      const Instance& instance = instances[position];
-      for (const auto& injection : instance.injections) {
-        if (injection->victim == victim && !injection->over && ask(instance.plan.fault, *injection))
-          return true;
-      }
-    }
-    return false;
   }
 
   void each_open(const targets::Victim& victim,
@@ -569,17 +330,24 @@ struct FaultEngine::State {
 
   void on_hit(const targets::Victim& by, const targets::Hit& hit) {
     Instance* instance = armed_by_id(hit.arm_id);
-    if (instance != nullptr && !instance->awaited.empty()) {
+    if (instance == nullptr) return points.release(by, hit);
+    if (!instance->awaited.empty()) {
       pass_anchor(*instance, hit);
-    } else if (instance != nullptr && takes_hit(*instance, by, hit)) {
+    } else if (lacks_first_fault(*instance)) {
+      await_next_pass(*instance);  // the sequence states the reason
+    } else if (const Obstacle obstacle = hit_obstacle(*instance, by, hit)) {
+      instance->why_not = instance->refusal = *obstacle;
+      await_next_pass(*instance);
+    } else {
       if (!must_spare_victim(*instance)) return inject_at(*instance, by, hit);
       take_back(*instance);
-    } else if (instance != nullptr) {
-      instance->decline();
-      if (!lacks_first_fault(*instance)) instance->refusal = instance->why_not;
-      if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
     points.release(by, hit);
+  }
+
+  void await_next_pass(Instance& instance) {
+    instance.decline();
+    if (++instance.deferrals < kMaxDeferrals) arm(instance, 1);
   }
 
   // The anchor is still held, so nothing that follows from it can pass the point uncounted.
@@ -590,34 +358,29 @@ struct FaultEngine::State {
     arm(instance, instance.plan.occurrence);
   }
 
-  // Whether a fault now would still meet what was there when the point was reached.
-  bool is_in_time(Instance& instance, const targets::Hit& hit) {
-    if (!hit.reached || instance.plan.fault->takes_nothing_down()) return true;
-    if (loop.now() - *hit.reached > kLatestDecision) {
-      instance.why_not =
-          "the run was ready only " + lateness_text(hit, loop.now()) + ": use a less busy machine";
-      return false;
-    }
+  // A fault must still meet what was there when the point was reached.
+  Obstacle lateness(const Instance& instance, const targets::Hit& hit) {
+    if (!hit.reached || instance.plan.fault->takes_nothing_down()) return std::nullopt;
+    if (loop.now() - *hit.reached > kLatestDecision)
+      return "the run was ready only " + lateness_text(hit, loop.now()) +
+             ": use a less busy machine";
     const targets::Victim& victim = instance.plan.victims.front();
     auto* supply = victims.as<targets::CutsPower>();
     if (!instance.plan.fault->watches_writes || supply == nullptr ||
         !supply->has_outrun_power_loss(victim, *hit.reached))
-      return true;
-    instance.why_not = victim.name + " had synced since its point before the run could hold it";
-    return false;
+      return std::nullopt;
+    return victim.name + " had synced since its point before the run could hold it";
   }
 
-  // Whether it is meant for an activity that has not begun, or is over. The load may pass its
-  // point.
-  bool misses_activity(Instance& instance) const {
+  // The load may pass the point of a fault before its activity has begun, or after it.
+  [[nodiscard]] Obstacle missed_activity(const Instance& instance) const {
     std::size_t i = instance.position;
     while (is_second_fault(instances[i])) --i;
     const Instance& first = instances[i];
-    if (i == instance.position || !first.plan.fault->is_activity) return false;
+    if (i == instance.position || !first.plan.fault->is_activity) return std::nullopt;
     if (!first.injections.empty() && first.injections.front()->has_begun && !first.is_over())
-      return false;
-    instance.why_not = "the point was passed only outside the " + first.plan.fault->noun;
-    return true;
+      return std::nullopt;
+    return "the point was passed only outside the " + first.plan.fault->noun;
   }
 
   // It was armed early, and the fault before it then failed. The sequence is about to give it up.
@@ -625,12 +388,11 @@ struct FaultEngine::State {
     return is_second_fault(instance) && instances[instance.position - 1].fired() == 0;
   }
 
-  // If not, the fault waits for the next pass, and `why_not` has the reason. For a missing first
-  // fault it is left as it was: the sequence states that reason.
-  bool takes_hit(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
-    if (lacks_first_fault(instance)) return false;
-    if (misses_activity(instance) || !aim(instance, by) || !is_in_time(instance, hit)) return false;
-    if (senders == nullptr) return true;
+  Obstacle hit_obstacle(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
+    if (Obstacle obstacle = missed_activity(instance)) return obstacle;
+    if (Obstacle obstacle = aiming.aim(instance, by)) return obstacle;
+    if (Obstacle obstacle = lateness(instance, hit)) return obstacle;
+    if (senders == nullptr) return std::nullopt;
     const std::string& victim = instance.plan.victims.front().name;
     targets::Sender sender = senders->sender(victim);
     const experiment::FaultRule* rule = rule_of(instance);
@@ -639,14 +401,11 @@ struct FaultEngine::State {
                           (rule != nullptr && rule->other_instance);
     if (misses_sender(sender) && intended)
       sender.relation = targets::SenderRelation::OtherInstanceIntended;
-    if (misses_sender(sender)) {
-      instance.why_not = why_sender_is_missed(sender, victim);
-      if (sender.relation == targets::SenderRelation::OtherInstance ||
-          ++instance.unknown_senders <= kMaxUnknownSenders)
-        return false;
-    }
+    if (misses_sender(sender) && (sender.relation == targets::SenderRelation::OtherInstance ||
+                                  ++instance.unknown_senders <= kMaxUnknownSenders))
+      return why_sender_is_missed(sender, victim);
     instance.sender = std::move(sender);
-    return true;
+    return std::nullopt;
   }
 
   // A client reacts to a fault of a tap at once, for example with a rollback. The sequence would
@@ -662,16 +421,16 @@ struct FaultEngine::State {
     note(instance, by, "hit");
     const fault::FaultEffect effect = instance.plan.fault->effect;
     if (effect == fault::FaultEffect::Message) points.take(by, hit);
-    if (experiment::parse_tap_point(hit.point) && has_victim(instance.plan, by))
+    if (experiment::parse_tap_point(hit.point) && instance.has_victim(by))
       arm_second_fault(instance);
-    inject_all(instance);
+    std::string doubt;
+    if (effect != fault::FaultEffect::Message && instance.sender && misses_sender(*instance.sender))
+      doubt = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
+    inject_all(instance, doubt);
     if (effect == fault::FaultEffect::Message) return;  // the fault decides what becomes of it
     if (const TrackedInjection& first = *instance.injections.front(); came_late(instance, first))
       instance.why_not = "it was sent " + lateness_text(hit, Instant{first.facts.sent_us});
-    if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
-      instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
-    if (has_victim(instance.plan, by) && effect == fault::FaultEffect::Kills)
-      return;  // never released
+    if (instance.has_victim(by) && effect == fault::FaultEffect::Kills) return;  // never released
     // A victim elsewhere is dead, or stopped, before who passed the point moves on: its signal came
     // first, and SIGKILL and SIGSTOP take effect before the victim runs another instruction of its
     // own.
@@ -686,10 +445,11 @@ struct FaultEngine::State {
     });
   }
 
-  void inject_all(Instance& instance) {
+  // `doubt`: why the fault may prove nothing. Its injection may state another reason.
+  void inject_all(Instance& instance, const std::string& doubt = "") {
     const experiment::FaultInstance& plan = instance.plan;
     instance.phase = Phase::Over;
-    instance.why_not.clear();
+    instance.why_not = doubt;
     retire_finished();
     active.insert(instance.position);
     for (const targets::Victim& victim : plan.victims) {
@@ -748,17 +508,6 @@ struct FaultEngine::State {
     return instance != nullptr && instance->phase == Phase::Armed ? instance : nullptr;
   }
 
-  // Null for a fault outside the schedule.
-  [[nodiscard]] const experiment::FaultRule* rule_of(const Instance& instance) const {
-    const std::size_t rule = instance.plan.rule;
-    return rule < experiment.faults.size() ? &experiment.faults[rule] : nullptr;
-  }
-
-  [[nodiscard]] bool is_second_fault(const Instance& instance) const {
-    const experiment::FaultRule* rule = rule_of(instance);
-    return instance.position > 0 && rule != nullptr && rule->during_recovery;
-  }
-
   [[nodiscard]] const char* trigger_kind(const Instance& instance) const {
     if (rule_of(instance) == nullptr) return instance.timed() ? "at_ms" : "point";
     const experiment::Trigger& trigger = rule_of(instance)->trigger;
@@ -773,7 +522,7 @@ FaultEngine::FaultEngine(runtime::EventLoop& loop, runtime::EventLog& log,
                          targets::Victims& victims, targets::Points& points,
                          const experiment::Experiment& experiment,
                          const experiment::Schedule& schedule)
-    : state_(new State{loop, log, victims, points, experiment}) {
+    : state_(new State{{experiment, victims}, loop, log, points}) {
   for (const experiment::FaultInstance& plan : schedule.instances) {
     Instance& instance = state_->add(plan);
     instance.in_sequence = experiment.sequence.has_value();
