@@ -1,29 +1,21 @@
 // See amount.h.
 #include "chaos/workload/payments/judge/amount.h"
 
-#include <algorithm>
 #include <charconv>
 #include <utility>
+
+#include <boost/multiprecision/cpp_int.hpp>
 
 #include "common/base/assert.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-// `sign` is 1 for the sum and -1 for the difference. The result may have leading zeros.
-std::string combined_digits(std::string left, const std::string& right, int sign) {
-  ROULETTE_ASSERT(left.front() != '-' && right.front() != '-');
-  left.insert(0, std::max(left.size(), right.size()) + 1 - left.size(), '0');
-  int carry = 0;
-  for (std::size_t place = 1; place <= left.size(); ++place) {
-    char& digit = left[left.size() - place];
-    const int other = place <= right.size() ? right[right.size() - place] - '0' : 0;
-    const int value = digit - '0' + sign * other + carry;
-    carry = value < 0 ? -1 : value / 10;
-    digit = static_cast<char>('0' + value - 10 * carry);
-  }
-  ROULETTE_ASSERT(carry == 0);
-  return left;
+using Wide = boost::multiprecision::number<boost::multiprecision::cpp_int_backend<>,
+                                           boost::multiprecision::et_off>;
+
+Wide wide(const Amount& amount) {
+  return Wide(amount.text());
 }
 
 }  // namespace
@@ -36,7 +28,7 @@ Amount Amount::of_digits(std::string digits) {
   Amount out;
   if (std::from_chars(digits.data(), digits.data() + digits.size(), out.small_).ec == std::errc{})
     return out;
-  digits.erase(0, digits.find_first_not_of('0'));
+  ROULETTE_ASSERT(digits.front() != '-');
   out.digits_ = std::make_unique<const std::string>(std::move(digits));
   return out;
 }
@@ -68,38 +60,26 @@ Amount& Amount::operator+=(const Amount& other) {
   std::int64_t sum = 0;
   if (!digits_ && !other.digits_ && !__builtin_add_overflow(small_, other.small_, &sum))
     return *this = sum;
-  return *this = of_digits(combined_digits(text(), other.text(), 1));
+  return *this = of_digits((wide(*this) + wide(other)).str());
 }
 
 Amount& Amount::operator-=(const Amount& other) {
   std::int64_t rest = 0;
   if (!digits_ && !other.digits_ && !__builtin_sub_overflow(small_, other.small_, &rest))
     return *this = rest;
-  return *this = of_digits(combined_digits(text(), other.text(), -1));
-}
-
-Amount Amount::divide(const Amount& divisor) {
-  ROULETTE_ASSERT(divisor > 0);
-  if (!digits_ && !divisor.digits_)
-    return std::exchange(small_, small_ % divisor.small_) / divisor.small_;
-  std::string quotient;
-  Amount rest;
-  for (const char digit : text()) {
-    rest = of_digits(rest.text() + digit);
-    for (quotient.push_back('0'); rest >= divisor; rest -= divisor) ++quotient.back();
-  }
-  *this = std::move(rest);
-  return of_digits(std::move(quotient));
+  return *this = of_digits((wide(*this) - wide(other)).str());
 }
 
 Amount Amount::operator/(const Amount& divisor) const {
-  return Amount(*this).divide(divisor);
+  ROULETTE_ASSERT(divisor > 0);
+  if (!digits_ && !divisor.digits_) return small_ / divisor.small_;
+  return of_digits((wide(*this) / wide(divisor)).str());
 }
 
 Amount Amount::operator%(const Amount& divisor) const {
-  Amount rest = *this;
-  rest.divide(divisor);
-  return rest;
+  ROULETTE_ASSERT(divisor > 0);
+  if (!digits_ && !divisor.digits_) return small_ % divisor.small_;
+  return of_digits((wide(*this) % wide(divisor)).str());
 }
 
 std::strong_ordering Amount::operator<=>(const Amount& other) const {

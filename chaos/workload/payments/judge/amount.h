@@ -47,8 +47,6 @@ class Amount {
 
  private:
   [[nodiscard]] static Amount of_digits(std::string digits);
-  // Returns the quotient, and keeps the remainder.
-  Amount divide(const Amount& divisor);
 
   std::int64_t small_ = 0;
   std::unique_ptr<const std::string> digits_;  // in place of `small_`
