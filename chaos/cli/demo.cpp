@@ -9,10 +9,10 @@
 #include <filesystem>
 #include <iostream>
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "chaos/base/files/temporary_path.h"
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
@@ -61,9 +61,7 @@ Status provide_node() {
   if (!fetch) return fetch.error();
   const Result<Spawned> child = spawn(like_us(*fetch));
   if (!child) return child.error().with_context("cannot start " + fetch->front());
-  int status = -1;
-  while (::waitpid(child->pid, &status, 0) < 0 && errno == EINTR) continue;
-  if (status != 0)
+  if (wait_for_exit(child->pid) != 0)
     return Error{ErrorKind::Preflight, "bitcoind could not be fetched: see the reason above"};
   return regtest::check_node_version("");
 }

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/spawner.h"
 
 namespace roulette::chaos::inline base {
@@ -131,8 +132,7 @@ void ContainedProcess::report(std::string_view text) {
 
 ContainedProcess::~ContainedProcess() {
   if (has_ended()) return;
-  ::kill(pid_, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
+  kill_and_reap(pid_);
 }
 
 std::vector<std::string> ContainedProcess::look() {

@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/descriptor.h"
 #include "common/runtime/hang_up.h"
@@ -158,11 +159,7 @@ class FanOut {
   }
 
   static int reap(Child& child) {
-    int status = 0;
-    if (child.pid > 0) {
-      while (waitpid(child.pid, &status, 0) < 0 && errno == EINTR) {
-      }
-    }
+    const int status = child.pid > 0 ? std::max(wait_for_exit(child.pid), 0) : 0;
     child.pid = -1;
     child.fd = runtime::Descriptor();
     return status;

@@ -11,9 +11,9 @@
 #include <string_view>
 
 #include <pwd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
@@ -206,10 +206,7 @@ Status check_may_execute(const StartSetting& setting, const std::vector<std::str
                        .output_path = "/dev/null"};
   request.account = setting.account;
   const Result<Spawned> child = spawn(request);
-  int status = -1;
-  while (child && ::waitpid(child->pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (status == 0) return {};
+  if (child && wait_for_exit(child->pid) == 0) return {};
   return Error{ErrorKind::Preflight,
                "its `start` runs as its own user " + std::to_string(setting.account->uid) +
                    ", who cannot execute " + quoted_command({*program}) +

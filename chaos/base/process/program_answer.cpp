@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
@@ -127,10 +128,8 @@ Status run_into(const std::vector<std::string>& words, const std::filesystem::pa
   request.stderr_fd = errors.get();
   const Result<Spawned> child = spawn(request);
   if (!child) return Error{ErrorKind::Preflight, words[0] + ": " + child.error().message};
-  int status = -1;
-  while (::waitpid(child->pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (status != 0) return Error{ErrorKind::Preflight, last_error_line(errors_file)};
+  if (wait_for_exit(child->pid) != 0)
+    return Error{ErrorKind::Preflight, last_error_line(errors_file)};
   ::unlink(errors_file.c_str());
   return {};
 }

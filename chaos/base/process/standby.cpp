@@ -11,8 +11,8 @@
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/spawner.h"
 
 namespace roulette::chaos::inline base {
@@ -56,8 +56,7 @@ Result<std::unique_ptr<Standby>> Standby::start(std::vector<int> kept,
 
 Standby::~Standby() {
   if (pid_ < 0 || !alive_) return;
-  kill(pid_, SIGKILL);  // it is not reaped, so the pid is still its own
-  waitpid(pid_, nullptr, 0);
+  kill_and_reap(pid_);
 }
 
 }  // namespace roulette::chaos::inline base

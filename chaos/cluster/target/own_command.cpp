@@ -8,8 +8,8 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
 
 namespace roulette::chaos::cluster {
@@ -47,8 +47,7 @@ bool OwnCommand::has_exited() const {
 }
 
 bool OwnCommand::exited_with_zero() {
-  int status = -1;
-  return pid_ > 0 && ::waitpid(std::exchange(pid_, -1), &status, 0) > 0 && status == 0;
+  return pid_ > 0 && wait_for_exit(std::exchange(pid_, -1)) == 0;
 }
 
 std::string OwnCommand::last_output_line() const {

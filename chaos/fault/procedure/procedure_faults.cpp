@@ -11,6 +11,7 @@
 
 #include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
@@ -105,8 +106,7 @@ class ProcedureRun final : public std::enable_shared_from_this<ProcedureRun> {
       // What a failed program has started must not work beside its repetition. Until the program is
       // reaped, the id of its group is not given to another.
       if (ended.si_code != CLD_EXITED || ended.si_status != 0) ::kill(-pid_, SIGKILL);
-      int status = -1;
-      ::waitpid(std::exchange(pid_, -1), &status, 0);
+      const int status = wait_for_exit(std::exchange(pid_, -1));
       return status == 0 ? end_step(kSucceeded) : end_step(kFailed, exit_in_words(status));
     }
     const bool is_overdue = run_.now() - Instant{step_.from_us} >= milliseconds(plan_.timeout_ms);

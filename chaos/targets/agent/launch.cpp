@@ -18,6 +18,7 @@
 #include <sys/utsname.h>
 #include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
@@ -274,7 +275,7 @@ Launched::~Launched() {
     ::poll(nullptr, 0, 10);
   }
   ::kill(-pid_, SIGKILL);  // not reaped, so the group is still its own; it has the ProxyCommand
-  ::waitpid(pid_, nullptr, 0);
+  wait_for_exit(pid_);
 }
 
 }  // namespace roulette::chaos::targets::agent

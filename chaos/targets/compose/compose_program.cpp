@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
@@ -36,7 +37,7 @@ Status run_compose(SpawnRequest request, Duration limit, const std::function<voi
   while (::waitpid(child->pid, &status, WNOHANG) == 0) {
     if (runtime::monotonic_us() - began_us > limit.us) {
       ::kill(-child->pid, SIGKILL);  // not reaped, so the group is still its own
-      ::waitpid(child->pid, nullptr, 0);
+      wait_for_exit(child->pid);
       return Error{ErrorKind::Preflight, "Compose has not finished within " +
                                              std::to_string(limit.us / seconds(1).us) + " s"};
     }

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include <poll.h>
-#include <sys/wait.h>
 
 #include "chaos/base/http/filled_request.h"
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
@@ -61,7 +61,7 @@ class KubectlProxy final : public KubernetesApi {
   KubectlProxy& operator=(const KubectlProxy&) = delete;
   ~KubectlProxy() override {
     if (pidfd_ && !has_exited(0)) ::kill(-pid_, SIGKILL);  // with a credential plugin, if one runs
-    if (pidfd_) ::waitpid(pid_, nullptr, 0);
+    if (pidfd_) wait_for_exit(pid_);
     std::error_code ignored;
     if (!folder_.empty()) std::filesystem::remove_all(folder_, ignored);
   }

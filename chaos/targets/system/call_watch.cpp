@@ -9,8 +9,8 @@
 
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/targets/system/data_directory.h"
 #include "common/runtime/clock.h"
 
@@ -30,11 +30,6 @@ void allow_descriptors_for_data() {
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   files.rlim_cur = std::clamp<rlim_t>(4 * kMaxDataFiles, files.rlim_cur, files.rlim_max);
   setrlimit(RLIMIT_NOFILE, &files);  // if there are too few, the power loss is in doubt
-}
-
-void kill_and_reap(pid_t child) {
-  kill(child, SIGKILL);
-  waitpid(child, nullptr, 0);
 }
 
 // Tries it on a program that does nothing. Empty: it works.

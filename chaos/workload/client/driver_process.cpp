@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/workload/client/limits.h"
 
 namespace roulette::chaos::workload {
@@ -45,7 +46,7 @@ DriverProcess::~DriverProcess() {
   input_.write = runtime::Descriptor();
   if (!stopped_) (void)exits_within(kDriverGrace);
   stop();
-  if (exits_within(kDriverGrace)) ::waitpid(pid_, nullptr, 0);
+  if (exits_within(kDriverGrace)) wait_for_exit(pid_);
 }
 
 bool DriverProcess::exits_within(Duration limit) const {

@@ -11,8 +11,8 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/targets/system/network/network_namespace.h"
 
@@ -57,9 +57,7 @@ NftTable::NftTable(std::string table, pid_t owner, runtime::Descriptor channel)
     : name_(std::move(table)), owner_(owner), channel_(std::move(channel)) {}
 
 NftTable::~NftTable() {
-  ::kill(owner_, SIGKILL);
-  while (::waitpid(owner_, nullptr, 0) < 0 && errno == EINTR) {
-  }
+  kill_and_reap(owner_);
 }
 
 Result<std::unique_ptr<NftTable>> NftTable::create(agent::Session& session, int network,
