@@ -5,6 +5,7 @@
 #include "chaos/cluster/plug_in.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/procedure/plug_in.h"
+#include "chaos/judge/system_claims.h"
 #include "chaos/targets/compose/plug_in.h"
 #include "chaos/targets/container/plug_in.h"
 #include "chaos/targets/host/plug_in.h"
@@ -40,6 +41,7 @@ void register_faults(Registry& out) {
 Registry built_in_plug_ins() {
   Registry out;
   register_faults(out);
+  judge::register_system_claims(out);
   cluster::register_cluster(out);
   workload::payments::register_payments(out);
   workload::signing::register_signing(out);

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "chaos/judge/claim.h"
 #include "chaos/judge/deadlines.h"
-#include "chaos/judge/finding.h"
 
 namespace roulette::chaos::judge {
 
@@ -19,10 +19,8 @@ struct Absence {
   std::string stays_away;                         // why whoever keeps it does not start it again
 };
 
-// That it was back too late, or will not be started again, as of `end_us`; otherwise nothing.
-[[nodiscard]] std::optional<Finding> overdue(const Absence& absence, std::int64_t end_us);
-// Of one that is overdue: whether stalls of the machine can explain that.
-[[nodiscard]] bool is_late_by_stalls(const Absence& absence, std::int64_t end_us,
-                                     const Deadlines& deadlines);
+// What one absence adds to `parts-return`, as of `end_us`.
+[[nodiscard]] Claim return_of(const Absence& absence, std::int64_t end_us,
+                              const Deadlines& deadlines);
 
 }  // namespace roulette::chaos::judge

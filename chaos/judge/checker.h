@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/judge/claim_rule.h"
 #include "chaos/judge/judged_run.h"
 
 namespace roulette::chaos::judge {
@@ -102,6 +103,9 @@ struct CheckerList {
   const char* floor_code = "floor-settled";  // too few operations were completed
   Labels labels;
 };
+
+// Adds the claim of a rule to the verdict, and for an invariant its row.
+void state_result(const RunRecords& records, const RuleResult& result, Assessment& out);
 
 // A finding about a fault, with the arguments `fault`, `signal`, `victim` and `point`.
 [[nodiscard]] Finding about(const FaultRecord& fault, const char* code);

@@ -69,6 +69,24 @@ InvariantResult Findings::result() {
   return result_;
 }
 
+void state_result(const RunRecords& records, const RuleResult& result, Assessment& out) {
+  const Claim& claim = result.claim;
+  if (!result.is_invariant) {
+    Claim kept{claim.id};
+    kept.add(claim);  // this limits its violations
+    return out.state(std::move(kept));
+  }
+  Findings findings(records, claim.id);
+  findings.checked(claim.checked);
+  for (const Finding& violation : claim.violations) findings.violation(violation);
+  for (const Finding& doubt : claim.doubts) {
+    if (!findings.failed()) findings.inconclusive(doubt);
+  }
+  for (const Finding& waiver : claim.waivers) findings.not_exercised(waiver, claim.waived_by);
+  for (const Finding& note : claim.notes) out.state(Claim::noted(claim.id, note));
+  out.verdict.invariants.push_back(findings.result());
+}
+
 Finding about(const FaultRecord& fault, const char* code) {
   return {code,
           {{"fault", fault.fault_id},

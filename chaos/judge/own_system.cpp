@@ -50,51 +50,6 @@ std::optional<Finding> terms_defect(const std::string& run_dir, const experiment
   return std::nullopt;
 }
 
-// Kubernetes lets a pod shut down before it is evicted or deleted, which shows nothing of a crash.
-void note_graceful_stops(const RunRecords& records, Assessment& out) {
-  std::set<std::string> stopped;
-  for (const FaultRecord& fault : records.faults) {
-    const fault::FaultKind* kind = fault::find_fault(fault.signal);
-    if (fault.fired && kind != nullptr && kind->removal) stopped.insert(fault.victim);
-  }
-  for (const FaultRecord& fault : records.faults) {
-    if (fault.counts() && has_effect(fault, fault::FaultEffect::Kills)) stopped.erase(fault.victim);
-  }
-  if (stopped.empty()) return;
-  const std::vector<std::string> parts(stopped.begin(), stopped.end());
-  out.state(
-      Claim::waived("crash-tested", "faults", Finding("crash-not-tested", {{"parts", parts}})));
-}
-
-void note_spared_connections(const RunRecords& records, Assessment& out) {
-  std::set<std::string> spared;
-  for (const FaultRecord& fault : records.faults) {
-    for (const std::string& address : fault.seen.list("not_affected")) spared.insert(address);
-  }
-  if (spared.empty()) return;
-  const std::vector<std::string> addresses(spared.begin(), spared.end());
-  out.state(Claim::waived("all-connections-affected", "system.parts",
-                          Finding("connections-not-affected", {{"addresses", addresses}})));
-}
-
-// Without a quorum, a stall that goes unseen can only make a run fail.
-void note_own_cores(const RunRecords& records, Assessment& out) {
-  if (records.log().own_cores && records.experiment.system->workload->quorum_plan() != nullptr)
-    out.state(Claim::waived(kStarvationClaim, "ROULETTE_OWN_CORES", Finding("run-queue-ignored")));
-}
-
-// No doubt: many programs exit on purpose when they lose their database, and rely on a restart. A
-// part that stays down is among the run's problems.
-void note_deaths(const RunRecords& records, Assessment& out) {
-  std::vector<std::string> parts;
-  for (const PartEvent& seen : records.part_events) {
-    if (seen.event == record::PartLine::kDied) parts.push_back(seen.part);
-  }
-  if (parts.empty()) return;
-  out.state(
-      Claim::waived(kPlannedExitsClaim, "system.parts", Finding("parts-died", {{"parts", parts}})));
-}
-
 // Whether it is the run that its file asks for, and came to its end.
 void check_run(const RunRecords& records, const std::vector<std::string>& environment_keys,
                Assessment& out) {
@@ -103,12 +58,7 @@ void check_run(const RunRecords& records, const std::vector<std::string>& enviro
   for (const std::string& exit : out.facts.unasked_exits)
     out.doubt(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
   if (!phases_of(records.log()).settle) out.doubt(Topic::Ending, {"run-not-ended"});
-  note_graceful_stops(records, out);
-  note_spared_connections(records, out);
-  note_own_cores(records, out);
-  note_deaths(records, out);
-  if (records.log().series_full)
-    out.state(Claim::waived(kEarlierRunsClaim, "--series", Finding("series-full")));
+  for (const RuleResult& result : claims_about(records)) state_result(records, result, out);
   if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
 }
 
@@ -272,21 +222,22 @@ std::vector<Absence> absences_of(const RunRecords& records) {
   return out;
 }
 
-std::optional<Finding> overdue(const Absence& absence, std::int64_t end_us) {
-  const std::int64_t away = absence.back_us.value_or(end_us) - absence.gone_us;
-  const bool late = absence.returns_within_us && away > *absence.returns_within_us;
-  if (!late && (absence.back_us || absence.stays_away.empty())) return std::nullopt;
-  Finding stated("not-back-in-time",
-                 {{"part", absence.part}, {absence.back_us ? "back_ms" : "away_ms", away / 1000}});
-  if (late) stated.arguments["objective_ms"] = *absence.returns_within_us / 1000;
-  if (!absence.stays_away.empty()) stated.arguments["stays_away"] = absence.stays_away;
-  return stated;
-}
-
-bool is_late_by_stalls(const Absence& absence, std::int64_t end_us, const Deadlines& deadlines) {
-  if (!absence.returns_within_us || (!absence.back_us && !absence.stays_away.empty())) return false;
+Claim return_of(const Absence& absence, std::int64_t end_us, const Deadlines& deadlines) {
   const Interval away{absence.gone_us, absence.back_us.value_or(end_us)};
-  return deadlines.is_in_doubt({away, away.to - away.from - *absence.returns_within_us});
+  const std::int64_t away_us = away.to - away.from;
+  const std::int64_t overrun_us = away_us - absence.returns_within_us.value_or(away_us);
+  const bool is_given_up = !absence.back_us && !absence.stays_away.empty();
+  if (overrun_us <= 0 && absence.back_us) return {};
+  if (overrun_us <= 0 && !is_given_up)
+    return Claim::open({},
+                       {"part-not-back", {{"part", absence.part}, {"away_ms", away_us / 1000}}});
+  Finding late("not-back-in-time",
+               {{"part", absence.part}, {absence.back_us ? "back_ms" : "away_ms", away_us / 1000}});
+  if (overrun_us > 0) late.arguments["objective_ms"] = (away_us - overrun_us) / 1000;
+  if (!absence.stays_away.empty()) late.arguments["stays_away"] = absence.stays_away;
+  if (!is_given_up && deadlines.is_in_doubt({away, overrun_us}))
+    return Claim::open({}, missed_while_stalled(late));
+  return Claim::violated({}, late);
 }
 
 bool return_is_proven(const RunRecords& records, const FaultRecord& fault) {
@@ -339,16 +290,9 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
   const Deadlines deadlines(records);
   for (const Absence& absence : absences) {
     findings.checked();
-    const std::optional<Finding> late = overdue(absence, end_us);
-    if (late && is_late_by_stalls(absence, end_us, deadlines)) {
-      findings.inconclusive(missed_while_stalled(*late));
-    } else if (late) {
-      on_late(absence, *late);
-    } else if (!absence.back_us) {
-      findings.inconclusive(
-          {"part-not-back",
-           {{"part", absence.part}, {"away_ms", (end_us - absence.gone_us) / 1000}}});
-    }
+    const Claim found = return_of(absence, end_us, deadlines);
+    for (const Finding& late : found.violations) on_late(absence, late);
+    for (const Finding& doubt : found.doubts) findings.inconclusive(doubt);
   }
   for (const Finding& doubt : return_doubts(records, first_success)) findings.inconclusive(doubt);
   if (absences.empty()) findings.not_exercised({"no-part-restarted"}, "faults");

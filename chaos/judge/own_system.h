@@ -18,15 +18,11 @@
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/sequence_rules.h"
+#include "chaos/judge/system_claims.h"
 #include "chaos/record/system_files.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::judge {
-
-// Waived if the run's series has forgotten its oldest runs.
-inline constexpr char kEarlierRunsClaim[] = "all-earlier-runs-compared";
-// Waived if a part has ended although no fault hit it.
-inline constexpr char kPlannedExitsClaim[] = "only-planned-exits";
 
 // ---- own_system.cpp ----
 // The workload's checker, then those of the run itself, with the proofs of faults on parts.

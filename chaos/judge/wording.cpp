@@ -73,7 +73,7 @@ std::vector<std::span<const Wording>> wording_tables() {
   std::vector out{run_wording(), own_system_wording()};
   for (const auto& [name, entry] : experiment::registry().all<RunJudge>())
     out.push_back(entry->wording);
-  for (const auto& [name, entry] : experiment::registry().all<FaultWording>())
+  for (const auto& [name, entry] : experiment::registry().all<WordingTable>())
     out.push_back(entry->table);
   return out;
 }

@@ -27,15 +27,15 @@ struct Wording {
   std::string_view remedy = {};  // what to do about it; not a template
 };
 
-// An entry of the registry: the wording of what one kind of fault finds missing in its proof.
-struct FaultWording {
+// An entry of the registry: the wording that stands beside one claim or one kind of fault.
+struct WordingTable {
   std::span<const Wording> table;
 };
 
 // One table a file (wording_*.cpp).
 [[nodiscard]] std::span<const Wording> run_wording();         // records, faults, coverage: any run
 [[nodiscard]] std::span<const Wording> own_system_wording();  // parts and taps: any workload
-// These two, and those of the registry (FaultWording, and run_judge.h).
+// These two, and those of the registry (WordingTable, and run_judge.h).
 [[nodiscard]] std::vector<std::span<const Wording>> wording_tables();
 
 [[nodiscard]] std::string text_of(const Finding& finding);

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "chaos/judge/run_records.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "common/bitcoin/address.h"
 #include "tests/unit/system_chain.h"
 

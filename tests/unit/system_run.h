@@ -13,7 +13,7 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/verdict.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/json/json.h"
 #include "tests/unit/system_chain.h"

@@ -19,7 +19,7 @@ struct Steps {
   const char* heading;
   const char* steps;
 };
-constexpr std::array<Steps, 14> kSteps{{
+constexpr std::array<Steps, 15> kSteps{{
     {"paid-twice", "A payment was made twice",
      "1. Stop accepting payments and retries: each retry may pay once more.\n"
      "2. List every payment of the time around the failure with its transactions.\n"
@@ -38,6 +38,8 @@ constexpr std::array<Steps, 14> kSteps{{
     {"other-amount", "A payment had the wrong amount",
      "1. Stop accepting payments.\n2. List the payments of that time with requested and paid "
      "amounts.\n"},
+    {"other-asset", "A payment was made in the wrong asset",
+     "1. Stop accepting payments.\n2. List the payments of that time with their assets.\n"},
     {"not-back-in-time", "A part did not recover in time",
      "1. Start it by hand (below).\n2. Read its log to see what delays its start.\n"},
     {"no-duplicate-payment", "A payment was made twice",

@@ -170,9 +170,10 @@ class Chain:
                  "asset": "" if token == self.token else token or "wei"}
                 for sender, to, amount, token in moved if amount]
 
-    def mined(self, receipt: Json) -> Json:
+    def mined(self, tx: Json) -> Json:
         """Only a trace shows the ether that a contract sends."""
-        txid = receipt["transactionHash"]
+        txid = tx["hash"]
+        receipt = self.ask("eth_getTransactionReceipt", txid)
         succeeded = int(receipt["status"], 16) == 1
         calls = effective_calls(self.ask("debug_traceTransaction", txid, CALL_TRACER))
         fee = sum(int(receipt.get(used) or "0", 16) * int(receipt.get(price) or "0", 16)
@@ -180,16 +181,16 @@ class Chain:
                                       ("blobGasUsed", "blobGasPrice")))
         return {"txid": txid[2:], "payer": receipt["from"].lower(), "fee": str(fee),
                 "transfers": self.transfers(list(calls), receipt["logs"]) if succeeded else [],
+                "signatures": [{part: f"{int(tx[part], 16):064x}" for part in "rs"}],
                 "raw": self.ask("eth_getRawTransactionByHash", txid)}
 
     def block(self, args: Json) -> Json:
-        block = self.ask("eth_getBlockByNumber", hex(args["height"]), False)
+        block = self.ask("eth_getBlockByNumber", hex(args["height"]), True)
         if block is None:
             raise Refused(f"the node has no block {args['height']}")
         return {"height": int(block["number"], 16), "hash": block["hash"][2:],
                 "parent": block["parentHash"][2:],
-                "transactions": [self.mined(self.ask("eth_getTransactionReceipt", txid))
-                                 for txid in block["transactions"]]}
+                "transactions": [self.mined(tx) for tx in block["transactions"]]}
 
     def simulated(self, tx: Json) -> Json:
         """What a transaction would transfer if it came first in the next block."""

@@ -23,7 +23,7 @@ void add_fault(experiment::Registry& registry, std::shared_ptr<const FaultKind> 
                   dynamic_cast<const ClientFault*>(kind.get()) != nullptr);
   const std::string name = kind->name;
   registry.add(name, RegisteredFault{std::move(kind)});
-  if (!wording.empty()) registry.add(name, judge::FaultWording{wording});
+  if (!wording.empty()) registry.add(name, judge::WordingTable{wording});
 }
 
 void add_cells(experiment::Registry& registry, explore::ExploredKind cells,

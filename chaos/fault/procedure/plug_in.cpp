@@ -70,7 +70,7 @@ void register_procedures(experiment::Registry& registry) {
   register_upgrade_faults(registry);
   registry.add(kRun, maintenance_section());
   registry.add(kRun, procedure_retest_keys());
-  registry.add(kRun, judge::FaultWording{kProcedureWording});
+  registry.add(kRun, judge::WordingTable{kProcedureWording});
   registry.add(kRun, judge::FaultClaims{state_procedure_claims});
   registry.add(kUpgrade, judge::FaultClaims{state_build_claims});
   registry.add(kRun, procedure_cells());

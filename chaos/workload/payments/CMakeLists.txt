@@ -12,8 +12,10 @@ chaos_module(answer_hold.cpp block_hold.cpp broadcast_log.cpp chain_fault_queue.
   payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp mined_chain.cpp series_coins.cpp
   series_nonces.cpp series_orders.cpp service_payer.cpp sightings.cpp system_payments.cpp
   wallet_addresses.cpp which_node.cpp explore/broadcasts.cpp explore/payment_cells.cpp
-  explore/payment_follower.cpp judge/after_faults.cpp judge/coins.cpp judge/earlier_orders.cpp
+  explore/payment_follower.cpp judge/service_claims.cpp judge/coin_claims.cpp
+  judge/earlier_orders.cpp
   judge/payment_clock.cpp judge/payment_timelines.cpp judge/system_checkers.cpp
   judge/system_coverage.cpp judge/system_display.cpp judge/system_records.cpp
-  judge/transaction_nonces.cpp judge/payment_cause.cpp judge/who_was_paid.cpp
+  judge/nonce_claims.cpp judge/payment_cause.cpp judge/payment_records.cpp judge/spends.cpp
+  judge/order_claims.cpp judge/payment_facts.cpp judge/payment_headline.cpp judge/transactions.cpp
   judge/wording_system.cpp judge/amount.cpp judge/chain_listing.cpp judge/listed_chain.cpp)

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "chaos/workload/payments/chain_node.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "chaos/workload/payments/sightings.h"
 #include "common/bitcoin/chain_facts.h"

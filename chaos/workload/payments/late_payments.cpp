@@ -30,12 +30,13 @@ Status each_line(const fs::path& file, const std::function<Status(const std::str
 
 Result<std::vector<Payee>> payees_in_line(record::FieldReader& line) {
   const std::string_view kind = line.read<record::StateLineHead>().kind;
-  Result<std::vector<Payee>> out = std::vector<Payee>();
-  if (kind == ListedBlock::kKind) out = payees_of(line.read<ListedBlock>());
+  Result<std::vector<ChainTransaction>> mined = std::vector<ChainTransaction>();
+  if (kind == ListedBlock::kKind) mined = transactions_of(line.read<ListedBlock>());
   if (kind == BlockLine::kKind)
-    out = payees_of_raw_block(from_hex(line.read<BlockLine>().hex).value_or(Bytes()));
+    mined = transactions_of(from_hex(line.read<BlockLine>().hex).value_or(Bytes()));
   if (!line.good()) return Error{ErrorKind::Corrupt, line.defect()};
-  return out;
+  if (!mined) return mined.error();
+  return payees_of(*mined);
 }
 
 // A malformed line is an error: it may be the block with the late payment.

@@ -17,7 +17,7 @@
 #include "chaos/record/own_delay.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/chain_node.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/result.h"
 #include "common/base/time.h"

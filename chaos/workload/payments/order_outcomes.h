@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/workload.h"
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "chaos/workload/client/service_client.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 
 namespace roulette::chaos::workload::payments {
 

@@ -76,6 +76,10 @@ void register_payments(experiment::Registry& registry) {
   registry.add(key, payment_kind());
   registry.add(key, bitcoin_witness());
   registry.add(key, payment_retest_keys());
+  register_order_claims(registry);
+  register_series_claims(registry);
+  register_service_claims(registry);
+  register_coin_claims(registry);
   registry.add(key, judge::RunJudge{system_checkers, payment_wording(), payment_series});
   registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
                                            .checks = payout_checks(),

@@ -11,7 +11,7 @@
 
 #include "chaos/record/record_writer.h"
 #include "chaos/record/system_files.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::workload::payments {

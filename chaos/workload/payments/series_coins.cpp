@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "chaos/record/record_writer.h"
-#include "chaos/workload/payments/judge/coins.h"
+#include "chaos/workload/payments/judge/payment_facts.h"
 #include "chaos/workload/series_files.h"
 
 namespace roulette::chaos::workload::payments {

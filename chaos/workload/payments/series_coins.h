@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::workload::payments {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/judge/wording.h"
 #include "chaos/record/record_writer.h"
-#include "chaos/workload/payments/judge/system_records.h"
 #include "chaos/workload/series_files.h"
 
 namespace roulette::chaos::workload::payments {
@@ -17,16 +17,13 @@ constexpr char kNoncesFormat[] = "roulette-nonces";
 // The other blocks are still read after an error, so that later runs lack as little as possible.
 Status collect_mined_signatures(const std::string& run, const RecordedChain& chain,
                                 std::vector<EarlierSignature>& out) {
-  Status parsed;
-  for (std::size_t i = 0; i < chain.blocks.size(); ++i) {
-    const auto mined = mined_signatures(run, chain.blocks[i]);
-    if (mined)
-      out.insert(out.end(), mined->begin(), mined->end());
-    else if (parsed)
-      parsed = mined.error().with_context("block " + std::to_string(i + 1) +
-                                          " of this run does not parse");
+  const MinedTransactions mined = read_chain(chain);
+  for (const ChainTransaction& tx : mined.all) {
+    for (const TransactionSignature& one : tx.signatures)
+      out.push_back({run, tx.place_of(one), to_hex(one.r), to_hex(one.s)});
   }
-  return parsed;
+  if (!mined.defect || mined.defect->code != "exported-block-damaged") return {};
+  return Error{ErrorKind::Corrupt, judge::text_of(*mined.defect)};
 }
 
 Status find_reused_nonces(const std::vector<std::filesystem::path>& files,

@@ -121,7 +121,7 @@ Status SeriesOrders::write(const RecordedChain& chain, const OrderBook& book) co
 
 Status SeriesOrders::close(const std::vector<EarlierOrder>& own, const RecordedChain& chain,
                            NodeFacts& facts) const {
-  const std::vector<Payee> payees = payees_of(chain);
+  const std::vector<Payee> payees = payees_of(read_chain(chain).all);
   std::set<std::string> others;
   for (const Payee& payee : payees) others.insert(payee.address);
   for (const EarlierOrder& order : own) others.erase(order.address);

@@ -15,7 +15,7 @@
 
 #include "chaos/workload/client/service_client.h"
 #include "chaos/workload/payer.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/runtime/event_loop.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {

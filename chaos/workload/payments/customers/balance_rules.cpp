@@ -47,7 +47,8 @@ void decide_order(const Payments& payments, bool has_status, ChargedOrder& one) 
 std::map<std::string, ChargedOrders> orders_by_customer(const Payments& payments,
                                                         const CustomerFee& fee) {
   std::map<std::string, Amount> arrived;
-  for (const Payee& payee : payees_of(payments.chain)) arrived[payee.address] += payee.amount;
+  for (const Payee& payee : payees_of(read_chain(payments.chain).all))
+    arrived[payee.address] += payee.amount;
   std::map<std::string, ChargedOrder> by_id;
   for (const Order& order : payments.orders)
     by_id[order.id] = {&order, fee.charge_for(order.amount), arrived[order.address]};

@@ -13,7 +13,7 @@
 #include "chaos/judge/claim.h"
 #include "chaos/workload/payments/customers/customer_lines.h"
 #include "chaos/workload/payments/customers/customer_plan.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 
 namespace roulette::chaos::workload::payments {
 

@@ -7,7 +7,6 @@
 
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
-#include "chaos/workload/payments/customers/balance_rules.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/strings.h"
 
@@ -51,15 +50,18 @@ void read_customers(const std::string& run_dir, SystemHistory& history) {
   }
 }
 
-std::string check_customers(const SystemHistory& history, Judgement& judged,
-                            judge::Assessment& out) {
-  if (!history.customers || judged.accounts.empty()) return "";
-  const Payments& payments = history.payments;
-  CustomerAccount account =
-      judge_customers(payments, *history.customers, *history.plan().payment.customers);
-  for (std::size_t i = 0; i < payments.orders.size(); ++i) {
-    if (account.provoked.contains(payments.orders[i].id)) judged.accounts[i].pending.reset();
+std::optional<CustomerAccount> judge_customers(const SystemHistory& history, PaymentFacts& facts) {
+  const auto& plan = history.plan().payment.customers;
+  if (!plan || facts.orders.empty()) return std::nullopt;
+  CustomerAccount account = judge_customers(history.payments, *history.customers, *plan);
+  for (OrderFacts& order : facts.orders) {
+    if (account.provoked.contains(order.order->id)) order.pending.reset();
   }
+  return account;
+}
+
+void state_customers(const SystemHistory& history, CustomerAccount account,
+                     judge::Assessment& out) {
   std::string words;
   const auto note_harm = [&](const judge::Claim& claim, const char* noun, const char* headline,
                              const char* harm) {
@@ -83,7 +85,7 @@ std::string check_customers(const SystemHistory& history, Judgement& judged,
     }
     out.state(std::move(*claim));
   }
-  return words;
+  out.outcome += words;
 }
 
 }  // namespace roulette::chaos::workload::payments

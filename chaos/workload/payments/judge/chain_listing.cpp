@@ -62,12 +62,18 @@ std::map<std::string, Amount> paid_by(const std::vector<ListedTransfer>& transfe
   return out;
 }
 
+void ListedSignature::fields(record::FieldVisitor& field) {
+  field("r", &r, record::kRequired.hex(32));
+  field("s", &s, record::kRequired.hex(32));
+}
+
 void ListedTransaction::fields(record::FieldVisitor& field) {
   field("txid", &txid, record::kRequired.hex(32));
   name_field(field, "payer", payer);
   amount_field(field, "fee", fee);
   field.nested_list("transfers", transfers, record::kRequired);
   field("raw", &raw, record::kIfSet);
+  field.nested_list("signatures", signatures, record::kIfSet);
 }
 
 void ListedBlock::fields(record::FieldVisitor& field) {

@@ -45,11 +45,18 @@ struct ListedTransfer {
 // The sums of those that can pay an order, by address.
 [[nodiscard]] std::map<std::string, Amount> paid_by(const std::vector<ListedTransfer>& transfers);
 
+// Of ECDSA over secp256k1.
+struct ListedSignature {
+  std::string r = {}, s = {};
+  void fields(record::FieldVisitor& field);
+};
+
 struct ListedTransaction {
   std::string txid = {}, payer = {};  // of the fee
   Amount fee = {};
   std::vector<ListedTransfer> transfers = {};  // none if it failed
   std::string raw = {};                        // to give it back to the node; not recorded
+  std::vector<ListedSignature> signatures = {};
   void fields(record::FieldVisitor& field);
 };
 

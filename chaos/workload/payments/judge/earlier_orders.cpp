@@ -7,9 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "chaos/judge/claim_rule.h"
 #include "chaos/workload/payments/judge/system_records.h"
-#include "common/bitcoin/chain_facts.h"
-#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -39,7 +38,7 @@ class PaymentSeries {
     const std::set<std::string> declined = declined_orders(payments);
     for (const Order& order : payments.orders)
       book_.add({run, order.id, order.address, declined.contains(order.id) ? 0 : order.amount});
-    return book_.pay(run, payments.chain);
+    return book_.pay(run, payments.chain, payees_of(read_chain(payments.chain).all));
   }
 
  private:
@@ -47,43 +46,34 @@ class PaymentSeries {
   std::optional<ChainPoint> tip_;
 };
 
+// By the earlier orders that the run has copied into its records.
+std::optional<judge::Claim> earlier_orders_settled(const PaymentFacts& facts) {
+  const std::optional<NodeFacts>& node = facts.payments.node;
+  if (facts.orders.empty() || !node || (node->earlier_compared == 0 && node->earlier.empty()))
+    return std::nullopt;
+  judge::Claim out = judge::Claim::shown({}, node->earlier_compared);
+  OrderBook book;
+  for (const EarlierOrder& order : node->earlier) book.add(order);
+  if (!node->earlier.empty())
+    out.violations = book.pay("", facts.payments.chain, payees_of(facts.mined.all));
+  return out;
+}
+
+constexpr judge::Wording kEarlierWording[] = {
+    {"earlier-order-paid",
+     "{txid} pays [{sat} sat][{amount} {unit}] to {address} for order {earlier_order} of the "
+     "earlier run {run}, "
+     "which was owed [{owed_sat} sat][{owed} {unit}]",
+     "Find what takes up settled orders again, such as a recovery scan or a retry job. To repeat "
+     "this, run the experiment several times with the same `--series FOLDER`."},
+};
+
 }  // namespace
 
-std::vector<Payee> payees_of(const ListedBlock& block) {
+std::vector<Payee> payees_of(const std::vector<ChainTransaction>& transactions) {
   std::vector<Payee> out;
-  for (const ListedTransaction& tx : block.transactions) {
+  for (const ChainTransaction& tx : transactions) {
     for (const auto& [address, sum] : paid_by(tx.transfers)) out.push_back({tx.txid, address, sum});
-  }
-  return out;
-}
-
-Result<std::vector<Payee>> payees_of_raw_block(const Bytes& raw) {
-  const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
-  if (!block) return block.error();
-  std::vector<Payee> out;
-  for (std::size_t i = 1; i < block->txids.size(); ++i) {
-    std::map<std::string, std::int64_t> sums;
-    for (const bitcoin::TxOut& output : block->transactions[i].outputs) {
-      if (const Result<std::string> address = bitcoin::order_address(output.script))
-        sums[*address] += output.amount_sat;
-    }
-    for (const auto& [address, sat] : sums)
-      out.push_back({bitcoin::txid_to_hex(block->txids[i]), address, sat});
-  }
-  return out;
-}
-
-std::vector<Payee> payees_of(const RecordedChain& chain) {
-  std::vector<Payee> out;
-  const auto add = [&out](const std::vector<Payee>& more) {
-    out.insert(out.end(), more.begin(), more.end());
-  };
-  if (chain.listing) {
-    for (const ListedBlock& block : chain.listing->blocks) add(payees_of(block));
-    return out;
-  }
-  for (const Bytes& raw : chain.blocks) {
-    if (const Result<std::vector<Payee>> paid = payees_of_raw_block(raw)) add(*paid);
   }
   return out;
 }
@@ -95,10 +85,6 @@ bool continues_chain(const ChainPoint& earlier_tip, const ChainPoint& start) {
 void OrderBook::add(EarlierOrder order) {
   const std::string address = order.address;
   orders_.insert_or_assign(address, std::move(order));
-}
-
-std::vector<judge::Finding> OrderBook::pay(const std::string& run, const RecordedChain& chain) {
-  return pay(run, chain, payees_of(chain));
 }
 
 std::vector<judge::Finding> OrderBook::pay(const std::string& run, const RecordedChain& chain,
@@ -123,15 +109,9 @@ std::vector<judge::Finding> OrderBook::pay(const std::string& run, const Recorde
   return out;
 }
 
-judge::Claim earlier_orders_claim(const Payments& payments) {
-  const NodeFacts& node = payments.node.value();
-  judge::Claim out = judge::Claim::shown("earlier-orders-settled", node.earlier_compared);
-  if (node.earlier.empty()) return out;
-  OrderBook book;
-  for (const EarlierOrder& order : node.earlier) book.add(order);
-  for (judge::Finding& paid : book.pay("", payments.chain))
-    out.add(judge::Claim::violated(out.id, std::move(paid)));
-  return out;
+void register_series_claims(experiment::Registry& registry) {
+  judge::add_claim_rule<PaymentFacts>(registry, "earlier-orders-settled", {earlier_orders_settled},
+                                      kEarlierWording);
 }
 
 judge::SeriesCheck payment_series() {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/claim.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/judge/run_judge.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -21,10 +21,7 @@ struct Payee {
   std::string txid, address;
   Amount amount = {};
 };
-[[nodiscard]] std::vector<Payee> payees_of(const ListedBlock& block);
-[[nodiscard]] Result<std::vector<Payee>> payees_of_raw_block(const Bytes& raw);
-// In the order of the chain. Damaged blocks have none.
-[[nodiscard]] std::vector<Payee> payees_of(const RecordedChain& chain);
+[[nodiscard]] std::vector<Payee> payees_of(const std::vector<ChainTransaction>& transactions);
 
 // Otherwise the chain was replaced between two runs, and what the old one paid is gone.
 [[nodiscard]] bool continues_chain(const ChainPoint& earlier_tip, const ChainPoint& start);
@@ -35,8 +32,6 @@ class OrderBook {
   void add(EarlierOrder order);
   // Books the payments of a run. Returns a violation for each that exceeds what an order of another
   // run was owed.
-  std::vector<judge::Finding> pay(const std::string& run, const RecordedChain& chain);
-  // The same for a caller that already has payees_of() the chain.
   std::vector<judge::Finding> pay(const std::string& run, const RecordedChain& chain,
                                   const std::vector<Payee>& payees);
   [[nodiscard]] const std::map<std::string, EarlierOrder>& orders() const { return orders_; }
@@ -45,8 +40,7 @@ class OrderBook {
   std::map<std::string, EarlierOrder> orders_;  // by address
 };
 
-// By the earlier orders that the run has copied into its records. It has compared at least one.
-[[nodiscard]] judge::Claim earlier_orders_claim(const Payments& payments);
+void register_series_claims(experiment::Registry& registry);
 
 // For a verifier, which has the records of every run and so needs no copies.
 [[nodiscard]] judge::SeriesCheck payment_series();

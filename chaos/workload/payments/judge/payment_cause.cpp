@@ -64,9 +64,9 @@ class CauseFinder {
   }
 
   [[nodiscard]] PaymentCause cause() const {
-    PaymentCause out = finding_.rule == Wrong::PaidTwice ? of_second_payment()
-                       : finding_.rule == Wrong::Lost    ? of_loss()
-                                                         : of_other();
+    PaymentCause out = finding_.stated.code == "paid-twice" ? of_second_payment()
+                       : finding_.stated.code == "lost"     ? of_loss()
+                                                            : of_other();
     if (!out.decisive) out.decisive = node_error();
     for (const judge::FaultRecord& fault : met_) out.faults.push_back(fault.fault_id);
     return out;
@@ -89,8 +89,8 @@ class CauseFinder {
   }
 
   [[nodiscard]] bool pays_it(const judge::TapSeen& seen) const {
-    return std::ranges::any_of(finding_.arrivals,
-                               [&seen](const Arrival& one) { return seen.txid == one.txid; });
+    return std::ranges::any_of(finding_.facts.payments,
+                               [&seen](const Arrival& one) { return seen.txid == one.tx->txid; });
   }
 
   [[nodiscard]] bool is_own(const judge::TapSeen& seen) const {
@@ -124,7 +124,7 @@ class CauseFinder {
       if (fault.fired && (!second_ || fault.sent_us <= second_->t_us)) fired.push_back(fault);
     }
     std::ranges::stable_sort(fired, {}, &judge::FaultRecord::sent_us);
-    bool takes_next = finding_.rule == Wrong::Lost || finding_.rule == Wrong::Late;
+    bool takes_next = finding_.stated.code == "lost" || finding_.stated.code == "paid-late";
     std::int64_t until_us = second_ ? second_->t_us : requested_us_;
     for (const judge::FaultRecord& fault : fired) {
       const std::int64_t over_us = fault.ready_us.value_or(fault.sent_us);

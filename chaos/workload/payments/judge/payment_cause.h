@@ -13,6 +13,13 @@
 
 namespace roulette::chaos::workload::payments {
 
+// A violation with the order that it is about.
+struct PaymentFinding {
+  const judge::Finding& stated;
+  const OrderFacts& facts;
+  const std::string& order = facts.order->id;
+};
+
 struct PaymentCause {
   // The first two as in judge::ViolationTimeline.
   std::string mechanism = {}, remedy = {};

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "chaos/judge/latency.h"
-#include "chaos/workload/payments/judge/after_faults.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {

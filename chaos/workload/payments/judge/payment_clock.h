@@ -8,9 +8,12 @@
 #include <vector>
 
 #include "chaos/judge/own_system.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_records.h"
 
 namespace roulette::chaos::workload::payments {
+
+// A service may refuse for at least so long after a recovery, and after a hold.
+inline constexpr std::int64_t kLeastGraceUs = 1'000'000;
 
 // From each fault until its recovery, in order. A part that stays down has none to wait for.
 [[nodiscard]] std::vector<judge::Interval> outages_of(const Payments& payments);

@@ -61,7 +61,7 @@ struct PaymentStatusLine {
   }
 };
 
-// The lines of kPaymentsRecord. See Sighting, Lapse and TransactionFacts in who_was_paid.h.
+// The lines of kPaymentsRecord. See Sighting, Lapse and TransactionFacts in payment_records.h.
 struct ArrivalLine {
   static constexpr std::string_view kKind = "arrival";
   std::string_view key = {};

@@ -1,8 +1,8 @@
 // Stories of wrong payments: see violation_timeline.h. Judges nothing: what is wrong was found by
-// the blocks (chaos/workload/payments/judge/who_was_paid.h), and who did what when stands in the
+// the blocks (order_claims.cpp), and who did what when stands in the
 // other records.
 #include <algorithm>
-#include <array>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -20,44 +20,24 @@ namespace {
 
 constexpr std::size_t kMaxTimelines = 20;
 
-const char* title_of(Wrong rule) {
-  constexpr std::array kNames{"paid more than once",
-                              "accepted and never paid",
-                              "refused but paid",
-                              "paid but reported as failed",
-                              "paid a wrong amount",
-                              "did not recover in time",
-                              "reported as paid, then as failed",
-                              "paid late"};
-  return kNames.at(static_cast<std::size_t>(rule));
-}
-
 class TimelineBuilder {
  public:
   TimelineBuilder(const SystemHistory& history, const PaymentFinding& finding)
       : history_(history), payments_(history.payments), finding_(finding) {}
 
   judge::ViolationTimeline build() {
-    judge::ViolationTimeline out{wrong_name(finding_.rule),
-                                 finding_.order,
-                                 title_of(finding_.rule),
-                                 {},
-                                 judge::remedy_of(finding_.stated)};
-    if (finding_.rule == Wrong::NotBackInTime) {
-      out.subject = finding_.part;
-      add_faults(finding_.part);
-    } else {
-      out.title += ": " + payments_.chain.in_words(finding_.asked) + " requested, " +
-                   payments_.chain.in_words(finding_.paid) + " paid";
-      add_requests();
-      add_messages();
-      add_cause(payment_cause(history_, finding_), out);
-      add_faults("");
-      add_state();
-      if (finding_.rule == Wrong::Late) add_arrival();
-    }
+    const std::string& code = finding_.stated.code;
+    judge::ViolationTimeline out{code, finding_.order, timeline_title(code), {}, {}};
+    out.title += ": " + payments_.chain.in_words(order_.amount) + " requested, " +
+                 payments_.chain.in_words(finding_.facts.paid) + " paid";
+    add_requests();
+    add_messages();
+    add_cause(payment_cause(history_, finding_), out);
+    add_faults();
+    add_state();
+    if (code == "paid-late") add_arrival();
     steps_ = judge::readable_timeline(std::move(steps_));
-    if (finding_.rule != Wrong::NotBackInTime) add_chain();
+    add_chain();
     out.steps = std::move(steps_);
     return out;
   }
@@ -96,7 +76,7 @@ class TimelineBuilder {
       add(op.invoked_us, "client",
           std::exchange(asked, true)
               ? again
-              : "requests " + payments_.chain.in_words(finding_.asked) + " to " + finding_.address,
+              : "requests " + payments_.chain.in_words(order_.amount) + " to " + order_.address,
           op.at);
       // A driver reports no status.
       const std::string http = op.status == 0 ? "a response" : "HTTP " + std::to_string(op.status);
@@ -112,7 +92,7 @@ class TimelineBuilder {
   // What its taps saw of the transactions that paid it: each of them once.
   void add_messages() {
     std::set<std::string> ours;
-    for (const Arrival& arrival : finding_.arrivals) ours.insert(arrival.txid);
+    for (const Arrival& arrival : finding_.facts.payments) ours.insert(arrival.tx->txid);
     std::set<std::tuple<std::string, std::string, std::string>> listed;
     for (const judge::TapSeen& seen : history_.taps) {
       if (!ours.contains(seen.txid) || !listed.emplace(seen.txid, seen.method, seen.fate).second)
@@ -132,14 +112,13 @@ class TimelineBuilder {
     return std::ranges::count(fault.seen.list(kSeenOrders), finding_.order) > 0;
   }
 
-  // Of one part; or those while this payment was in flight, and those that its order met.
-  void add_faults(const std::string& part) {
+  // Those while this payment was in flight, and those that its order met.
+  void add_faults() {
     const std::int64_t from = from_us_.value_or(0), to = to_us_;
     for (const judge::FaultRecord& fault : history_.faults) {
       const bool meanwhile = fault.sent_us >= from && fault.sent_us <= to;
       const bool was_met = names_order(fault) || std::ranges::count(met_, fault.fault_id) > 0;
-      const bool relevant = part.empty() ? meanwhile || was_met : fault.victim == part;
-      if (!fault.fired || !relevant) continue;
+      if (!fault.fired || !(meanwhile || was_met)) continue;
       judge::add_fault_steps(fault, history_.where(fault.at), steps_);
     }
   }
@@ -163,15 +142,15 @@ class TimelineBuilder {
 
   // Blocks have no time of this clock: they are the end of the story.
   void add_chain() {
-    for (const Arrival& arrival : finding_.arrivals) {
+    for (const Arrival& one : finding_.facts.payments) {
       steps_.push_back({{},
                         "chain",
-                        "pays " + payments_.chain.in_words(arrival.amount) + " in " + arrival.txid +
-                            ":" + std::to_string(arrival.vout) + ", block " +
-                            std::to_string(arrival.height),
-                        block_record(arrival.height)});
+                        "pays " + payments_.chain.in_words(one.transfer().amount) + " in " +
+                            one.tx->txid + ":" + std::to_string(one.index) + ", block " +
+                            std::to_string(one.tx->height),
+                        judge::text_of(judge::RecordRef{kBlocksRecord.path, one.tx->line})});
     }
-    if (finding_.arrivals.empty())
+    if (finding_.facts.payments.empty())
       steps_.push_back({{},
                         "chain",
                         "has no payment to this address, up to block " +
@@ -179,31 +158,49 @@ class TimelineBuilder {
                         kBlocksRecord.path});
   }
 
-  [[nodiscard]] std::string block_record(std::int64_t height) const {
-    const std::int64_t number = height - payments_.chain.start.height - 1;
-    const bool known = number >= 0 && static_cast<std::size_t>(number) < history_.blocks.size();
-    return known ? history_.where(history_.blocks[static_cast<std::size_t>(number)])
-                 : kBlocksRecord.path;
-  }
-
   const SystemHistory& history_;
   const Payments& payments_;
   const PaymentFinding& finding_;
+  const Order& order_ = *finding_.facts.order;
   std::vector<judge::TimelineStep> steps_;
   std::vector<std::uint64_t> met_;  // see PaymentCause::faults
   std::optional<std::int64_t> from_us_;
   std::int64_t to_us_ = 0;
 };
 
+judge::ViolationTimeline part_timeline(const SystemHistory& history, const judge::Finding& late) {
+  const std::string part = late.text_argument("part");
+  std::vector<judge::TimelineStep> steps;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired && fault.victim == part)
+      judge::add_fault_steps(fault, history.where(fault.at), steps);
+  }
+  return {late.code, part, timeline_title(late.code), judge::readable_timeline(std::move(steps)),
+          judge::remedy_of(late)};
+}
+
 }  // namespace
 
-std::vector<judge::ViolationTimeline> payment_timelines(const SystemHistory& history,
-                                                        const Judgement& judged) {
-  std::vector<judge::ViolationTimeline> out;
-  for (const PaymentFinding& finding : judged.findings) {
-    if (out.size() == kMaxTimelines) break;
-    out.push_back(TimelineBuilder(history, finding).build());
+// Parts come first, and then the orders as they were sent.
+std::vector<judge::ViolationTimeline> payment_timelines(
+    const SystemHistory& history, const PaymentFacts& facts,
+    const std::vector<judge::RuleResult>& results) {
+  std::multimap<std::string, const judge::Finding*> by_order;
+  for (const judge::RuleResult& result : results) {
+    for (const judge::Finding& one : result.claim.violations) {
+      if (timeline_title(one.code) != nullptr) by_order.emplace(one.text_argument("order"), &one);
+    }
   }
+  std::vector<judge::ViolationTimeline> out;
+  const auto add = [&](const std::string& id, const OrderFacts* order) {
+    for (auto [one, end] = by_order.equal_range(id); one != end && out.size() < kMaxTimelines;
+         ++one) {
+      out.push_back(order == nullptr ? part_timeline(history, *one->second)
+                                     : TimelineBuilder(history, {*one->second, *order}).build());
+    }
+  };
+  add("", nullptr);
+  for (const OrderFacts& order : facts.orders) add(order.order->id, &order);
   return out;
 }
 

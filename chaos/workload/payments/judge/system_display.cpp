@@ -88,15 +88,9 @@ Json system_words(const experiment::SystemPlan& system) {
         "The chain is known only by the answers of its driver. They were compared with each other "
         "and with the taps, but no block's hash or signature was computed.");
   }
-  out["invariants"] = {
-      {"no-duplicate-payment", "No payment was made more than once."},
-      {"no-lost-withdrawal", "Every payment that was accepted was made."},
-      {"answers-match-payments",
-       "No payment that was refused, or reported as failed, was made, and none that was reported "
-       "as paid failed."},
-      {"exact-amounts", "Every payment arrived with the amount that was requested."},
-      {"parts-return", "Every part that was killed served again in time."},
-      {"nonce-unique", "No two signatures in its transactions share a nonce."}};
+  for (const auto& [id, rule] : experiment::registry().all<judge::ClaimRule<PaymentFacts>>()) {
+    if (rule->sentence != nullptr) out["invariants"][id] = rule->sentence;
+  }
   return out;
 }
 

@@ -33,15 +33,15 @@ void read_hold(judge::Fields& fields, std::vector<MiningHold>& holds) {
 }
 
 // False for a line that a chain of any kind has. The driver's line comes first.
-bool read_listed_line(judge::Fields& fields, const std::string& record, SystemHistory& history,
-                      ChainListing& out) {
+bool read_listed_line(judge::Fields& fields, const std::string& record, ChainListing& out,
+                      std::vector<std::uint32_t>& lines) {
   const bool has_driver = !out.driver.chain.network.empty();
   if (has_driver == (record == DriverLine::kKind) || record == BlockLine::kKind) {
     fields.fail("'" + record + "' may not stand here");
   } else if (record == DriverLine::kKind) {
     out.driver = fields.read<DriverLine>();
   } else if (record == ListedBlock::kKind) {
-    history.blocks.push_back(fields.at());
+    lines.push_back(fields.at().line);
     out.blocks.push_back(fields.read<ListedBlock>());
   } else if (record == BalanceLine::kKind) {
     out.balances.push_back(fields.read<BalanceLine>());
@@ -69,10 +69,10 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
           ++starts;
           out.chain.start = point(fields);
         } else if (out.chain.listing &&
-                   read_listed_line(fields, record, history, *out.chain.listing)) {
+                   read_listed_line(fields, record, *out.chain.listing, out.chain.lines)) {
           return;
         } else if (record == BlockLine::kKind) {
-          history.blocks.push_back(fields.at());
+          out.chain.lines.push_back(fields.at().line);
           out.chain.blocks.push_back(from_hex(fields.read<BlockLine>().hex).value_or(Bytes{}));
         } else if (record == UnminedLine::kKind) {
           out.chain.unmined.emplace_back(fields.read<UnminedLine>().txid);
@@ -207,6 +207,21 @@ void take_operations(const SystemHistory& history, Payments& out) {
   }
 }
 
+void take_broadcasts(const SystemHistory& history, Payments& out) {
+  if (out.chain.listing) return;
+  for (const judge::TapSeen& seen : history.taps) {
+    out.unread_broadcasts += seen.transactions_omitted ? 1 : 0;
+    for (const scratch::Text hex : seen.transactions) {
+      Result<ChainTransaction> tx = transaction_of(hex);
+      out.unread_broadcasts += tx ? 0 : 1;
+      if (!tx) continue;
+      tx->line = seen.at.line;
+      tx->spends = {};
+      out.broadcasts.push_back(std::move(*tx));
+    }
+  }
+}
+
 std::optional<judge::Finding> why_not(const judge::FaultRecord& fault) {
   std::optional<judge::Finding> cause = judge::Finding("reason-recorded", {{"why", fault.why_not}});
   if (fault.why_not.empty()) cause = judge::Finding("reason-not-recorded");
@@ -234,6 +249,7 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
   judge::read_taps(run_dir, history);
   judge::read_part_records(run_dir, history);
   take_operations(history, out);
+  take_broadcasts(history, out);
   out.deadlines = judge::Deadlines(history);
   std::ranges::stable_sort(out.statuses, {}, &StatusAnswer::at_us);
   for (const judge::Source& source : history.sources) {

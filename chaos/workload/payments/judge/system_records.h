@@ -1,7 +1,7 @@
 // The records of a run on a user's own payout service, and its list of checkers.
 //
 // Invariant: whatever is missing, malformed or contradicts itself is among `defects`, and the judge
-// then finds nothing (who_was_paid.h). The file's last line says how many there are.
+// then finds nothing (payment_facts.h). The file's last line says how many there are.
 #pragma once
 
 #include <memory>
@@ -9,10 +9,11 @@
 #include <vector>
 
 #include "chaos/judge/checker.h"
+#include "chaos/judge/claim_rule.h"
 #include "chaos/judge/outages.h"
 #include "chaos/judge/payments/payment_history.h"
 #include "chaos/judge/wording.h"
-#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/judge/payment_facts.h"
 #include "chaos/workload/payments/payment_plan.h"
 
 namespace roulette::chaos::workload::payments {
@@ -21,7 +22,6 @@ struct CustomerRecords;
 
 struct SystemHistory : judge::PaymentHistory {
   judge::Events events;
-  std::vector<judge::At> blocks;  // of state/blocks.ndjson, by height
   Payments payments;
   std::shared_ptr<const CustomerRecords> customers;  // null if the file has none
 
@@ -44,20 +44,19 @@ void take_faults(SystemHistory& history);
 // ---- system_coverage.cpp: it finds no violation, only doubts and waivers ----
 void describe_coverage(const SystemHistory& history, judge::Assessment& out);
 // A hold that is missing or was broken, a watch that was too short, a return that only an open port
-// shows, a point that did not occur. None under the first rules.
+// shows, a point that did not occur.
 [[nodiscard]] std::vector<judge::Finding> coverage_doubts(const SystemHistory& history);
 
-// ---- transaction_nonces.cpp: from `kNonceRules` on ----
-[[nodiscard]] judge::InvariantResult transaction_nonces(const SystemHistory& history,
-                                                        judge::Assessment& assessed);
-// Those in one block of the run with that name, as later runs of its series need them. An error if
-// the block does not parse.
-[[nodiscard]] Result<std::vector<EarlierSignature>> mined_signatures(const std::string& run,
-                                                                     const Bytes& raw_block);
+// ---- payment_timelines.cpp: one for each of the first violations by an order or a part ----
+[[nodiscard]] std::vector<judge::ViolationTimeline> payment_timelines(
+    const SystemHistory& history, const PaymentFacts& facts,
+    const std::vector<judge::RuleResult>& results);
 
-// ---- payment_timelines.cpp: one for each of the first findings, in their order ----
-[[nodiscard]] std::vector<judge::ViolationTimeline> payment_timelines(const SystemHistory& history,
-                                                                      const Judgement& judged);
+// ---- payment_headline.cpp: sets `outcome` and `Verdict::harm` ----
+void describe_outcome(const PaymentFacts& facts, const std::vector<judge::RuleResult>& results,
+                      judge::Assessment& out);
+// What a timeline calls a violation with this code; null if it has no timeline.
+[[nodiscard]] const char* timeline_title(const std::string& code);
 
 // ---- system_display.cpp ----
 [[nodiscard]] judge::Labels system_labels(const experiment::SystemPlan& system);

@@ -1,9 +1,7 @@
-// Who was paid, and by whose word: orders, requests and answers held against the blocks of a chain.
+// What a run on a payout service recorded: orders, requests, answers, faults and the chain.
 //
-// Invariant: one pure function. What is missing, damaged or undecided is a doubt and can never
-// become `pass`; a finding is something that the blocks show. Counted is what reached an address,
-// not transactions: a batch that pays twice and a second transaction are one rule. Times are
-// microseconds of one clock; amounts are in the chain's smallest unit.
+// Invariant: nothing here is judged (payment_facts.h). Times are microseconds of one clock; amounts
+// are in the chain's smallest unit.
 #pragma once
 
 #include <cstdint>
@@ -16,9 +14,9 @@
 #include "chaos/judge/absence.h"
 #include "chaos/judge/deadlines.h"
 #include "chaos/judge/finding.h"
-#include "chaos/judge/rules.h"
 #include "chaos/judge/witness_replies.h"
 #include "chaos/workload/payments/judge/payment_files.h"
+#include "chaos/workload/payments/judge/transactions.h"
 #include "common/base/bytes.h"
 #include "common/base/result.h"
 
@@ -32,9 +30,7 @@ struct Terms {
   std::uint32_t confirmations = 1;             // blocks that a payment needs, its own included
   std::optional<std::int64_t> paid_within_us;  // without it nothing unpaid can be called lost
   Amount fee_from_amount = {};                 // most that the service may keep back of an amount
-  std::uint32_t paid_after_faults = 1;  // least payments asked for and made after the last fault
-  bool asks_status = false;             // and so it has to say something
-  judge::RulesVersion rules = judge::kCurrentRules;
+  bool asks_status = false;                    // and so it has to say something
   std::optional<std::uint32_t> success_percent = {};  // of the orders outside faults, at least
   WalletUse wallet = WalletUse::Unnamed;
   std::optional<Amount> max_fee = {};                 // of one transaction
@@ -96,9 +92,12 @@ struct RecordedChain {
   std::vector<std::string> unmined;  // txids that waited for a block when the chain was exported
   std::vector<MiningHold> holds;     // in the order of time
   std::optional<ChainListing> listing = {};  // of a chain driver, in place of `blocks`
+  std::vector<std::uint32_t> lines = {};     // of each block in its record
 
   // What stands for an address in a transaction: its output script, or a driver's address itself.
   [[nodiscard]] Result<Bytes> script_of(const std::string& address) const;
+  // The address as a transfer has it.
+  [[nodiscard]] Result<std::string> spelling_of(const std::string& address) const;
   // "1500 sat", "1500 wei"
   [[nodiscard]] std::string in_words(const Amount& amount) const;
   // Satoshi are the number `sat_name`. Any other amount is the text `name`, with a `unit`.
@@ -149,70 +148,14 @@ struct Payments {
   std::vector<judge::Finding> defects;  // of the records that all this was read from
   std::optional<NodeFacts> node;        // records of earlier releases do not have them
   judge::Deadlines deadlines;
+  std::vector<ChainTransaction> broadcasts;  // that a tap saw
+  std::uint64_t unread_broadcasts = 0;       // too large or malformed
 };
 
 // When the first fault was injected; nothing in a run without one.
 [[nodiscard]] std::optional<std::int64_t> first_fault_us(const Payments& payments);
 
-enum class Wrong : std::uint8_t {
-  PaidTwice,
-  Lost,                   // accepted, or reported as paid, and nothing arrived in time
-  RefusedAndPaid,         // a customer who retries after the rejection is paid twice
-  PaidButReportedFailed,  // the next double payment
-  OtherAmount,
-  NotBackInTime,
-  PaidThenReportedFailed,  // it was never paid, and no fault of the chain took a payment back
-  Late,
-};
-[[nodiscard]] const char* wrong_name(Wrong rule);  // "paid-twice", ...
-
-struct Arrival {            // an output to an order's address
-  std::string txid, block;  // as people write them
-  std::uint32_t vout = 0;
-  Amount amount = {};
-  std::int64_t height = 0;
-};
-
-struct PaymentFinding {
-  Wrong rule = Wrong::PaidTwice;
-  std::string order, address;  // of a payment
-  std::string part;            // of NotBackInTime
-  Amount asked = {}, paid = {};
-  std::vector<Arrival> arrivals;
-  judge::Finding stated;  // all of it, for the verdict
-};
-
-// Each order ends in exactly one of these.
-enum class OrderState : std::uint8_t {
-  Paid,       // once, and in time as far as the file sets a deadline
-  MaybeLate,  // paid once, and the records do not show whether in time
-  Late,
-  Refused,
-  Failed,   // by its status
-  NotSent,  // no request reached the service
-  Open,
-  Wrong,  // a finding says how
-};
-
-struct OrderAccount {
-  OrderState state = OrderState::Open;
-  // From its first request until its payment, refusal or failure was seen. Nothing without a
-  // request.
-  std::optional<judge::Interval> pending = {};
-};
-
-enum class Ruling : std::uint8_t { Pass, Fail, Inconclusive };
-struct Judgement {
-  Ruling ruling = Ruling::Inconclusive;
-  std::vector<PaymentFinding> findings;  // each makes it fail
-  std::vector<judge::Finding> doubts;    // each makes it inconclusive where nothing was found
-  std::uint64_t orders = 0, paid = 0, refused = 0, failed = 0, unresolved = 0;
-  std::uint64_t paid_after_faults = 0;
-  std::set<std::int64_t> paid_requested_us;  // when each paid order was first sent
-  // In the order of Payments::orders. Empty if the records are too damaged to be judged.
-  std::vector<OrderAccount> accounts;
-};
-
-[[nodiscard]] Judgement judge_payments(const Payments& payments, const Terms& terms);
+// Keeps the first doubt with each code, and adds the others to its `count`.
+void count_doubt(std::vector<judge::Finding>& doubts, judge::Finding doubt);
 
 }  // namespace roulette::chaos::workload::payments

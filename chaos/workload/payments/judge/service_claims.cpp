@@ -1,6 +1,8 @@
-// See after_faults.h.
-#include "chaos/workload/payments/judge/after_faults.h"
-
+// Whether the service works after its faults as well as it did before them.
+//
+// Invariant: an order that was pending during a fault, or just after one, may be refused or fail.
+// Any other refusal or failure is compared with the time before the first fault, or with
+// `success_percent`. Only that objective can be violated.
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -9,8 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/judge/claim_rule.h"
 #include "chaos/judge/success_rate.h"
-#include "chaos/workload/payments/judge/payment_clock.h"
+#include "chaos/workload/payments/judge/payment_facts.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -49,19 +52,20 @@ struct OrderGroups {
 };
 
 // Nothing for an order that another finding or doubt is about.
-std::optional<bool> was_paid(const OrderAccount& account) {
+std::optional<bool> was_paid(const OrderFacts& order) {
   using enum OrderState;
-  if (!account.pending || account.state == Open || account.state == Wrong) return std::nullopt;
-  return account.state == Paid || account.state == MaybeLate || account.state == Late;
+  if (!order.pending || order.state == Open || order.state == Wrong) return std::nullopt;
+  return order.state == Paid || order.state == MaybeLate || order.state == Late;
 }
 
 using Periods = judge::TimeSpans<bool>;
 
-Periods faults_with_grace(const Payments& payments, const Judgement& judged) {
+Periods faults_with_grace(const PaymentFacts& facts) {
+  const Payments& payments = facts.payments;
   std::vector<Periods::Entry> out;
   for (const auto [from_us, to_us] : outages_of(payments)) {
-    const auto paid = judged.paid_requested_us.lower_bound(to_us);
-    const std::int64_t grace_us = paid == judged.paid_requested_us.end() ? 0 : *paid - to_us - 1;
+    const auto paid = facts.paid_requested_us.lower_bound(to_us);
+    const std::int64_t grace_us = paid == facts.paid_requested_us.end() ? 0 : *paid - to_us - 1;
     out.emplace_back(Interval{from_us, to_us + std::clamp(grace_us, kLeastGraceUs, kMostGraceUs)},
                      true);
   }
@@ -78,42 +82,42 @@ Periods holds_with_grace(const Payments& payments) {
 
 // A failure shows only later. So the baseline ends with the last order that was paid before the
 // fault, and has none that the fault may have hit.
-std::int64_t baseline_ends_us(const Judgement& judged, std::int64_t fault_us) {
+std::int64_t baseline_ends_us(const PaymentFacts& facts, std::int64_t fault_us) {
   std::int64_t out = -1;
-  for (const OrderAccount& account : judged.accounts) {
-    if (was_paid(account) == true && account.pending->to < fault_us)
-      out = std::max(out, account.pending->from);
+  for (const OrderFacts& order : facts.orders) {
+    if (was_paid(order) == true && order.pending->to < fault_us)
+      out = std::max(out, order.pending->from);
   }
   return out;
 }
 
 // When the first order was sent, or the first that was paid.
-std::int64_t first_order_us(const Judgement& judged, bool only_paid) {
+std::int64_t first_order_us(const PaymentFacts& facts, bool only_paid) {
   std::int64_t out = judge::kForever;
-  for (const OrderAccount& account : judged.accounts) {
-    const std::optional<bool> paid = was_paid(account);
-    if (paid && (*paid || !only_paid)) out = std::min(out, account.pending->from);
+  for (const OrderFacts& order : facts.orders) {
+    const std::optional<bool> paid = was_paid(order);
+    if (paid && (*paid || !only_paid)) out = std::min(out, order.pending->from);
   }
   return out;
 }
 
-OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
+OrderGroups group_orders(const PaymentFacts& facts) {
+  const Payments& payments = facts.payments;
   const std::int64_t fault_us = first_fault_us(payments).value_or(0);
-  const std::int64_t baseline_us = baseline_ends_us(judged, fault_us);
+  const std::int64_t baseline_us = baseline_ends_us(facts, fault_us);
   // Refusals while a service warms up do not show that it declines orders by design.
-  const std::int64_t first_paid_us = first_order_us(judged, true);
-  const Periods faults = faults_with_grace(payments, judged), holds = holds_with_grace(payments);
+  const std::int64_t first_paid_us = first_order_us(facts, true);
+  const Periods faults = faults_with_grace(facts), holds = holds_with_grace(payments);
   const std::vector<Interval> outages = outages_of(payments);
   OrderGroups out;
   out.calm_by_recovery = out.with_held_by_recovery =
       std::vector<judge::Attempts>(outages.size() + 1);
-  out.warm_us =
-      std::min(first_paid_us - kMostGraceUs, first_order_us(judged, false)) + kMostGraceUs;
+  out.warm_us = std::min(first_paid_us - kMostGraceUs, first_order_us(facts, false)) + kMostGraceUs;
   std::int64_t last_paid_us = -1, last_unpaid_us = -1;
-  for (const OrderAccount& account : judged.accounts) {
-    const std::optional<bool> paid = was_paid(account);
+  for (const OrderFacts& order : facts.orders) {
+    const std::optional<bool> paid = was_paid(order);
     if (!paid) continue;
-    const auto [from_us, to_us] = *account.pending;
+    const auto [from_us, to_us] = *order.pending;
     std::int64_t& last_us = *paid ? last_paid_us : last_unpaid_us;
     last_us = std::max(last_us, from_us);
     if (first_paid_us <= from_us && from_us <= baseline_us) out.before.add(*paid);
@@ -218,8 +222,10 @@ Claim success_since_fault(const Payments& payments, const Terms& terms, const Or
 }
 
 // The objective holds since the first fault, and also for the run as a whole.
-Claim success_claim(const Payments& payments, const Terms& terms, const Judgement& judged) {
-  const OrderGroups groups = group_orders(payments, judged);
+Claim success_claim(const PaymentFacts& facts) {
+  const Payments& payments = facts.payments;
+  const Terms& terms = facts.terms;
+  const OrderGroups groups = group_orders(facts);
   Claim out = success_since_fault(payments, terms, groups);
   const auto percent = terms.success_percent;
   if (!percent || out.state() == judge::ClaimState::Violated ||
@@ -229,13 +235,51 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
 }
 
 // A run without a fault of its own still follows the faults and restarts of its series.
-std::optional<Finding> unpaid_in_later_run(const Payments& payments, const Judgement& judged) {
+std::optional<Finding> unpaid_in_later_run(const PaymentFacts& facts) {
+  const Payments& payments = facts.payments;
   if (!payments.node || payments.node->earlier_compared == 0) return std::nullopt;
-  const OrderTally tally = group_orders(payments, judged).whole_run;
+  const OrderTally tally = group_orders(facts).whole_run;
   if (tally.unpaid == 0) return std::nullopt;
   return Finding("orders-unpaid-in-later-run",
                  {{"unpaid", tally.unpaid}, {"orders", tally.orders}});
 }
+
+// A run with neither a fault nor the objective has this claim only if it follows other runs and
+// left orders unpaid.
+std::optional<Claim> orders_succeed(const PaymentFacts& facts) {
+  if (facts.orders.empty()) return std::nullopt;
+  if (first_fault_us(facts.payments) || facts.terms.success_percent) return success_claim(facts);
+  const std::optional<Finding> doubt = unpaid_in_later_run(facts);
+  return doubt ? std::optional(Claim::open(kSuccessClaim, *doubt)) : std::nullopt;
+}
+
+constexpr judge::Wording kSuccessWording[] = {
+    {"success-below-objective",
+     "{unpaid} of {orders#order} outside faults were refused or failed, but {percent}% must be "
+     "paid",
+     "Read the service's log to see why it does not pay them, or lower payment.success_percent."},
+    {"recovery-below-objective",
+     "after one recovery, {unpaid} of {orders#order} were refused or failed, but {percent}% must "
+     "be paid. The run as a whole met that objective",
+     "Read the service's log from each restart on. If these are few orders, use a longer load."},
+    {"fewer-orders-paid",
+     "after a recovery, {unpaid} of {orders#order} were refused or failed; before the first "
+     "fault, {unpaid_before} of {orders_before}",
+     "Read the service's log to see why it pays fewer orders. If it declines some by design, set "
+     "payment.success_percent, and let the load last well beyond the last recovery."},
+    {"orders-unpaid-in-later-run",
+     "{unpaid} of {orders#order} were refused or failed without a fault. An earlier run may have "
+     "caused that",
+     "Read the service's log to see why it does not pay them. If it declines some by design, set "
+     "payment.success_percent."},
+    {"orders-unpaid-in-series",
+     "after recovery, {unpaid} of {orders#order} were refused or failed. So were some before the "
+     "first fault, but an earlier run may have caused that",
+     "Read the service's log to see why it does not pay them. If it declines some by design, set "
+     "payment.success_percent."},
+    {"no-order-outside-faults", "no order shows how often the service pays outside faults",
+     "Use a longer `duration_s`, or inject the last fault earlier."},
+};
 
 struct EndpointRecord {
   bool served_before = false, served_after = false;
@@ -277,31 +321,39 @@ Finding nothing_paid_since_recovery(const Payments& payments) {
   return out;
 }
 
-Claim return_claim(const Payments& payments, const Judgement& judged, std::int64_t fault_us) {
-  Interval faults{fault_us, fault_us};
+std::optional<Claim> service_returns(const PaymentFacts& facts) {
+  const Payments& payments = facts.payments;
+  const std::optional<std::int64_t> fault_us = first_fault_us(payments);
+  if (!fault_us || facts.orders.empty()) return std::nullopt;
+  Interval faults{*fault_us, *fault_us};
   for (const Interval& outage : outages_of(payments)) faults.to = std::max(faults.to, outage.to);
-  Claim out = Claim::shown("service-returns", 1);
+  Claim out = Claim::shown({}, 1);
   // Without any payment after the fault, `nothing-paid-after-fault` says so.
-  if (judged.paid_after_faults > 0 &&
-      judged.paid_requested_us.lower_bound(faults.to) == judged.paid_requested_us.end())
+  if (facts.confirmed_after_faults > 0 &&
+      facts.paid_requested_us.lower_bound(faults.to) == facts.paid_requested_us.end())
     out.doubts.push_back(nothing_paid_since_recovery(payments));
   if (std::ranges::none_of(payments.faults, &JudgedFault::stays_down))
     std::ranges::move(silent_endpoints(payments, faults), std::back_inserter(out.doubts));
   return out;
 }
 
+constexpr judge::Wording kReturnWording[] = {
+    {"nothing-paid-after-recovery",
+     "no order was requested and paid after the last recovery[: {causes}]",
+     "Use a longer `duration_s`, or inject the last fault earlier."},
+    {"endpoint-not-serving",
+     "{endpoint} accepted orders before the first fault, and none of its {count#request} after "
+     "the last recovery",
+     "Read that replica's log, and give its part a readiness probe that fails while it cannot "
+     "serve."},
+};
+
 }  // namespace
 
-std::vector<Claim> service_claims(const Payments& payments, const Terms& terms,
-                                  const Judgement& judged) {
-  const std::optional<std::int64_t> fault_us = first_fault_us(payments);
-  std::vector<Claim> out;
-  if (fault_us || terms.success_percent)
-    out.push_back(success_claim(payments, terms, judged));
-  else if (const std::optional<Finding> doubt = unpaid_in_later_run(payments, judged))
-    out.push_back(Claim::open(kSuccessClaim, *doubt));
-  if (fault_us) out.push_back(return_claim(payments, judged, *fault_us));
-  return out;
+void register_service_claims(experiment::Registry& registry) {
+  judge::add_claim_rule<PaymentFacts>(registry, kSuccessClaim, {orders_succeed}, kSuccessWording);
+  judge::add_claim_rule<PaymentFacts>(registry, "service-returns", {service_returns},
+                                      kReturnWording);
 }
 
 }  // namespace roulette::chaos::workload::payments
