@@ -114,7 +114,8 @@ class Runs(Case):
                                           chain_fault("reorganise", depth=2, for_ms=500)])
         self.assertEqual(verdict["faults"]["proven"], 3)
         claims = {claim["id"]: claim for claim in verdict["claims"]}
-        for name in ("chain-read", "outputs-accounted", "fees-bounded", "paid-in-time"):
+        for name in ("chain-read", "outputs-accounted", "fees-bounded", "paid-in-time",
+                     "nonce-unique"):
             self.assertEqual(claims[name]["state"], "shown", name)
         digest = hashlib.sha256(DRIVER.read_bytes()).hexdigest()
         self.assertEqual(claims["chain-read"]["findings"][0]["arguments"]["driver"],

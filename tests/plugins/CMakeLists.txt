@@ -17,3 +17,6 @@ tool_test(NAME "a plug-in's fault is planned and tried by an exploration" TIMEOU
   COMMAND toy_fault_test.py Stutter.test_explored)
 tool_test(NAME "a plug-in's fault has its parameters checked" TIMEOUT 30 ${toy}
   COMMAND toy_fault_test.py Stutter.test_parameters)
+
+target_sources(roulette-toy PRIVATE toy_claim.cpp)
+tool_test(NAME "a plug-in's claim is judged and worded" TIMEOUT 60 ${toy} COMMAND toy_claim_test.py)

@@ -337,15 +337,11 @@ TEST_CASE("a scheduled SIGKILL excuses the shutdown that it cuts short, and no e
       12'480, "tool-0", "exited",
       fields(R"({"name": "signer-1", "pid": 99, "code": 3, "signal": 0, "asked": true})"));
   expect_fail(earlier, kStops, kEvents, {"stop-exit-code", {{"exit_code", 3}}});
-
-  earlier.facts.rules = kNonceRules;
-  CHECK(status_of(earlier.judged(), kStops) == InvariantStatus::Pass);  // as its stored verdict
 }
 
 TEST_CASE("a replica that a fault removed permanently need not export anything") {
-  const auto status_without_export = [](const char* recover, RulesVersion rules) {
+  const auto status_without_export = [](const char* recover) {
     Run run;
-    run.facts.rules = rules;
     json fault = run.files["faults.ndjson"].front();
     fault.update(fields(R"({"fault_id": 3, "role": "ledger", "victim": "ledger-1"})"));
     fault["recover"] = recover;
@@ -354,9 +350,8 @@ TEST_CASE("a replica that a fault removed permanently need not export anything")
     REQUIRE(std::remove((folder + "/" + kLedgers[1]).c_str()) == 0);
     return status_of(run.judged_at(folder), kReplicas);
   };
-  CHECK(status_without_export("none", kClaimRules) == InvariantStatus::Pass);
-  CHECK(status_without_export("restart", kClaimRules) == InvariantStatus::Inconclusive);
-  CHECK(status_without_export("none", kNonceRules) == InvariantStatus::Fail);  // as it was stored
+  CHECK(status_without_export("none") == InvariantStatus::Pass);
+  CHECK(status_without_export("restart") == InvariantStatus::Inconclusive);
 }
 
 TEST_CASE("an empty report of limits, or one unsettled ancestor too many, breaks the limits") {

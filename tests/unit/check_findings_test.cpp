@@ -43,9 +43,8 @@ Records with_an_unanswered_request() {
   return history;
 }
 
-Verdict measured_on_cluster(RulesVersion rules) {
+Verdict measured_on_cluster() {
   auto history = with_an_unanswered_request<cluster::History>();
-  history.rules = rules;
   cluster::BroadcastResult& sent = history.events.broadcast_results.emplace_back();
   sent.withdrawal_id = "done";
   sent.outcome = "accepted";
@@ -55,9 +54,8 @@ Verdict measured_on_cluster(RulesVersion rules) {
   return verdict;
 }
 
-Verdict measured_on_service(RulesVersion rules) {
+Verdict measured_on_service() {
   auto history = with_an_unanswered_request<workload::payments::SystemHistory>();
-  history.rules = rules;
   const auto plan = std::make_shared<workload::payments::PayoutPlan>();
   plan->payment.accepted = {202};
   plan->payment.refused = {409};
@@ -148,13 +146,10 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
 
 TEST_CASE("a request that was never answered counts in the latency figures until the run ended") {
   const auto measured = GENERATE(false, true) ? measured_on_service : measured_on_cluster;
-  Verdict verdict = measured(kCurrentRules);
+  const Verdict verdict = measured();
   CHECK(verdict.withdrawal_disturbed.n == 2);
   CHECK(verdict.withdrawal_disturbed.unanswered == 1);
   CHECK(verdict.withdrawal_disturbed.p99 == 8000);
-  verdict = measured(kFirstRules);
-  CHECK(verdict.withdrawal_disturbed.n == 1);
-  CHECK(verdict.withdrawal_disturbed.p99 == 10);
 }
 
 TEST_CASE("a signing session that never completed counts in the latency figures") {

@@ -6,6 +6,7 @@
 #include "chaos/judge/checker.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/stated_verdict.h"
 #include "common/json/json.h"
 #include "tests/unit/check_run.h"
 
@@ -51,10 +52,8 @@ Verdict judged_by(CheckerList list, Run& run) {
   return judged->verdict;
 }
 
-Verdict judged_with(const std::function<void(Assessment&)>& check,
-                    RulesVersion rules = kClaimRules) {
+Verdict judged_with(const std::function<void(Assessment&)>& check) {
   Run run;
-  run.facts.rules = rules;
   CheckerList list = bare_list(run);
   list.checkers.push_back({.check = check});
   return judged_by(std::move(list), run);
@@ -97,16 +96,22 @@ TEST_CASE("a claim keeps its first violations and counts the rest") {
   CHECK(verdict.claims.back().violation_count == 50);
 }
 
-TEST_CASE("older rules know no new claim, and print a former limit without weighing it") {
-  const Verdict verdict = judged_with(
-      [](Assessment& out) {
-        out.state(Claim::violated("coins", any_finding()));
-        out.state_former_limit(Claim::open("orders", any_finding()));
-      },
-      kNonceRules);
-  CHECK(verdict.verdict == VerdictKind::Pass);
-  CHECK(limits_of(verdict).size() == 1);
-  CHECK_FALSE(json::parse(verdict_json(verdict)).contains("claims"));
+TEST_CASE("of an older verdict and today's, the worse result counts") {
+  using enum VerdictKind;
+  const auto [stated, today, worse] =
+      GENERATE(table<VerdictKind, VerdictKind, VerdictKind>({{Pass, Pass, Pass},
+                                                             {Fail, Pass, Fail},
+                                                             {Inconclusive, Pass, Inconclusive},
+                                                             {Pass, Fail, Fail}}));
+  const bool is_violated = today == Fail;
+  Verdict verdict = judged_with([is_violated](Assessment& out) {
+    if (is_violated) out.state(Claim::violated("coins", any_finding()));
+  });
+  take_older_verdict({.rules = 3, .result = stated}, verdict);
+  CHECK(verdict.verdict == worse);
+  CHECK(verdict.stated() == stated);
+  CHECK(verdict.today() == today);
+  CHECK(is_unconfirmed_pass(verdict) == is_violated);
 }
 
 TEST_CASE("an invariant's earliest violation is known beyond those that are listed") {
@@ -128,22 +133,21 @@ TEST_CASE("an invariant's earliest violation is known beyond those that are list
 }
 
 TEST_CASE("an invariant that is undecided prevents a pass unless a key of the file waives it") {
-  const auto result_if = [](const std::function<void(Findings&)>& find, RulesVersion rules) {
+  const auto result_if = [](const std::function<void(Findings&)>& find) {
     const auto check = [&](Assessment& out) {
       BareRecords none;
       Findings found(none, "not-required");
       find(found);
       out.verdict.invariants.push_back(found.result());
     };
-    return judged_with(check, rules).verdict;
+    return judged_with(check).verdict;
   };
   const auto doubted = [](Findings& found) { found.inconclusive(any_finding()); };
   const auto untried = [](Findings& found) { found.not_exercised(any_finding()); };
   const auto waived = [](Findings& found) { found.not_exercised(any_finding(), "faults"); };
-  CHECK(result_if(doubted, kClaimRules) == VerdictKind::Inconclusive);
-  CHECK(result_if(untried, kClaimRules) == VerdictKind::Inconclusive);
-  CHECK(result_if(waived, kClaimRules) == VerdictKind::Pass);
-  CHECK(result_if(doubted, kNonceRules) == VerdictKind::Pass);
+  CHECK(result_if(doubted) == VerdictKind::Inconclusive);
+  CHECK(result_if(untried) == VerdictKind::Inconclusive);
+  CHECK(result_if(waived) == VerdictKind::Pass);
 }
 
 TEST_CASE("faults on parts that take no part in an operation add nothing to a verdict's strength") {
@@ -176,8 +180,7 @@ TEST_CASE("no list of checkers passes a run that the judge's own checks doubt") 
     REQUIRE(verdict.verdict == VerdictKind::Inconclusive);
     CHECK(verdict.findings.inconclusive.front().code == code);
   };
-  SECTION("a fault without proof, though the list claims to report those itself") {
-    list.format.own_fault_doubts = true;
+  SECTION("a fault without proof") {
     list.prove = [](const FaultRecord&) { return Finding("no-proof"); };
     is_doubted_for("fault-not-proven");
   }

@@ -298,8 +298,6 @@ TEST_CASE("a proposal that a step of the wall clock leaves undated is a doubt") 
   Run run;
   change_wall_clock(run, clock_step(17'000, -1'800));
   expect_open(run, "safe-refusal", "proposal-undated");
-  run.facts.rules = kNonceRules;
-  CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Fail);
 }
 
 TEST_CASE("a wall clock that steps at another time, drifts or is read late changes no result") {
@@ -430,9 +428,6 @@ TEST_CASE("a token may have hung until its return was logged, but is away only u
   REQUIRE(lost.size() == 1);
   CHECK(lost.front().to == 11'750'000);
   logged.fault_id = 7;
-  CHECK_FALSE(cluster::ended_by_token(history, exited_at(13'000)));
-  logged.fault_id = 0;
-  history.rules = kNonceRules;
   CHECK_FALSE(cluster::ended_by_token(history, exited_at(13'000)));
 }
 

@@ -46,20 +46,19 @@ TEST_CASE("a stall explains four times its length, and its own length for 30 s a
   constexpr std::int64_t kSecondInUs = 1'000'000;
   Events events;
   events.stalls = {{"cpu", 100 * kSecondInUs, 101 * kSecondInUs, kSecondInUs}};
-  const auto in_doubt = [&](std::int64_t from_s, std::int64_t overrun_us, RulesVersion rules) {
+  const auto in_doubt = [&](std::int64_t from_s, std::int64_t overrun_us) {
     const Interval time{from_s * kSecondInUs, (from_s + 10) * kSecondInUs};
-    return Deadlines(events, rules).is_in_doubt({time, overrun_us});
+    return Deadlines(events).is_in_doubt({time, overrun_us});
   };
-  CHECK(in_doubt(95, 4 * kSecondInUs, kClaimRules));
-  CHECK_FALSE(in_doubt(95, 4 * kSecondInUs + 1, kClaimRules));
-  CHECK(in_doubt(130, kSecondInUs, kClaimRules));
-  CHECK_FALSE(in_doubt(130, kSecondInUs + 1, kClaimRules));
-  CHECK_FALSE(in_doubt(131, 0, kClaimRules));
-  CHECK_FALSE(in_doubt(95, 1, kNonceRules));
+  CHECK(in_doubt(95, 4 * kSecondInUs));
+  CHECK_FALSE(in_doubt(95, 4 * kSecondInUs + 1));
+  CHECK(in_doubt(130, kSecondInUs));
+  CHECK_FALSE(in_doubt(130, kSecondInUs + 1));
+  CHECK_FALSE(in_doubt(131, 0));
   Phase& load = events.phases.emplace_back();
   load.name = "undisturbed";
   load.t_us = 101 * kSecondInUs;
-  CHECK_FALSE(in_doubt(105, 1, kClaimRules));  // the tool was still starting the system
+  CHECK_FALSE(in_doubt(105, 1));  // the tool was still starting the system
 }
 
 TEST_CASE("a signature that is late while the machine stalls is no violation, and no pass") {

@@ -153,8 +153,6 @@ TEST_CASE("a signer without its token may repeat what it signed before, and noth
   SECTION("the same session") {
     repeat_without_token(run, run.paid[0].session, whole);
     check_pass(run);
-    run.facts.rules = kNonceRules;
-    expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
   }
   SECTION("the same session, whose first answer never left") {
     repeat_without_token(run, run.paid[0].session, whole);

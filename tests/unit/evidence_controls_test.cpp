@@ -85,10 +85,6 @@ TEST_CASE("a run is evidence of failover only if it passed under a proven outage
     run.verdict.verdict = VerdictKind::Inconclusive;
     check_status();
   }
-  SECTION("inconclusive under today's rules") {
-    run.verdict.other.emplace();
-    check_status();
-  }
   SECTION("an invariant without checks, and a return that is only an open port") {
     run.verdict.invariants[1].status = InvariantStatus::NotExercised;
     run.verdict.outages.push_back({0, "signer-0", 1, false, 1});
@@ -111,10 +107,6 @@ TEST_CASE("a run that paid twice counts against continuity, and is still a test"
   SECTION("as expected") {
     run.experiment.expect = experiment::Expectation::Duplicate;
     CHECK_THAT(run.about("Article 24").evidence.at(0), Catch::Contains("PAID TWICE"));
-    check_status();
-  }
-  SECTION("under today's rules") {
-    run.verdict.other.emplace().verdict = VerdictKind::Fail;
     check_status();
   }
 }

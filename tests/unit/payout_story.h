@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "chaos/judge/run_records.h"
-#include "chaos/workload/payments/judge/payment_records.h"
 #include "common/bitcoin/address.h"
+#include "tests/unit/payment_claims.h"
 #include "tests/unit/system_chain.h"
 
 namespace roulette::chaos::workload::payments::story {
@@ -80,7 +80,7 @@ struct Story {
   void stall(std::int64_t from_ms, std::int64_t to_ms) {
     judge::Events events;
     events.stalls = {{"cpu", from_ms * kMs, to_ms * kMs, (to_ms - from_ms) * kMs}};
-    payments.deadlines = judge::Deadlines(events, terms.rules);
+    payments.deadlines = judge::Deadlines(events);
   }
 
   void hold_blocks(std::int64_t from_ms, std::int64_t until_ms) {

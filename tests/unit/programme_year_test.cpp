@@ -546,7 +546,7 @@ TEST_CASE("a finding that was retested without a new build is not shown as plain
   }
   SECTION("the failed run did not identify its software") {
     year.spring.tested.clear();
-    year.spring.verdict.rules = judge::kNonceRules;
+    year.spring.verdict.older = {3, judge::VerdictKind::Fail, judge::VerdictKind::Fail};
     CHECK(year.made().findings.front().fix_not_shown);
   }
   CHECK(in_json().at("state") == "retested");
@@ -620,7 +620,7 @@ TEST_CASE("only a failed run of older rules is excused for not identifying its s
   Year year;
   year.spring.tested.clear();
   CHECK(year.made().findings.front().state == FindingState::Overdue);
-  year.spring.verdict.rules = judge::kNonceRules;
+  year.spring.verdict.older = {3, judge::VerdictKind::Fail, judge::VerdictKind::Fail};
   CHECK(year.made().findings.front().state == FindingState::Retested);
 }
 

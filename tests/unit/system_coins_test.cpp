@@ -5,7 +5,6 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/judge/wording.h"
-#include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/series_coins.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "tests/unit/expected_finding.h"
@@ -76,9 +75,9 @@ TEST_CASE("a named wallet may pay only orders, itself and declared destinations"
   std::vector<Order> outputs{stranger()};
   if (GENERATE(false, true)) outputs.push_back(story.ask(19'000));
   TransactionFacts& facts = story.spend(outputs, GENERATE(5'000, 20'000));
-  CHECK(has_finding(story.coins().outputs.violations,
-                    {"output-to-stranger", {{"vout", 0}, {"to", stranger().address}}}));
-  CHECK(story.coins().stray_sat == stranger().amount);
+  CHECK(has_finding(
+      story.coins().outputs.violations,
+      {"output-to-stranger", {{"vout", 0}, {"sat", 100'000'000}, {"to", stranger().address}}}));
   facts.declared = {0};
   CHECK(story.coins().outputs.state() == judge::ClaimState::Shown);
   facts.own.clear();  // the change went astray

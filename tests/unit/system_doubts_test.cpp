@@ -146,11 +146,7 @@ TEST_CASE("a kill that came long after its point is not proven there, from rules
   SystemRun run;  // the kill is sent at 7,045 ms
   edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": 3045000}})");
   passes(run);
-  const auto check_too_late = [&] {
-    doubted(run, {"fault-too-late", {{"late_ms", 5000}}});
-    run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
-    passes(run);
-  };
+  const auto check_too_late = [&] { doubted(run, {"fault-too-late", {{"late_ms", 5000}}}); };
   SECTION("by its own record") {
     edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": 2045000}})");
     check_too_late();

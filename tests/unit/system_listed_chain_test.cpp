@@ -9,6 +9,7 @@
 #include "chaos/workload/payments/judge/earlier_orders.h"
 #include "chaos/workload/payments/judge/listed_chain.h"
 #include "common/bitcoin/transaction.h"
+#include "tests/unit/payment_claims.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -56,7 +57,7 @@ struct ListedStory {
     REQUIRE(defect().empty());
     return judge_payments(payments, terms);
   }
-  [[nodiscard]] CoinAccount transfers() const { return judge_transfers(payments, terms); }
+  [[nodiscard]] CoinAccount transfers() const { return judge_coins(payments, terms); }
 
   Payments payments;
   Terms terms;
@@ -110,14 +111,32 @@ TEST_CASE("amounts are exact on both sides of 64 bits") {
 
 TEST_CASE("a listed order is paid once only with its exact amount in its own asset") {
   CHECK(ListedStory().pay().judged().ruling == Ruling::Pass);
-  const judge::Finding twice = ListedStory().pay().pay().judged().findings.at(0).stated;
+  const judge::Finding twice = ListedStory().pay().pay().judged().findings.at(0);
   CHECK(twice.code == "paid-twice");
   CHECK(twice.text_argument("paid") == "40000000000000000002");
   CHECK(twice.text_argument("unit") == "wei");
   for (const Amount& amount : {kEthers - 1, kEthers + 1})
-    CHECK(ListedStory().send("0xorder", amount).judged().findings.at(0).rule == Wrong::OtherAmount);
-  CHECK(ListedStory().send("0xorder", kEthers, "0xtoken").judged().paid == 0);
+    CHECK(ListedStory().send("0xorder", amount).judged().findings.at(0).code == "other-amount");
+  const Judgement in_token = ListedStory().send("0xorder", kEthers, "0xtoken").judged();
+  REQUIRE(in_token.findings.size() == 1);
+  CHECK(in_token.findings[0].code == "other-asset");
   CHECK(ListedStory().send("0xorder", 0).judged().paid == 0);
+}
+
+TEST_CASE("listed signatures with one nonce reveal the key, unless they are the same signature") {
+  const auto state_with = [](const std::vector<ListedSignature>& signatures) {
+    ListedStory story;
+    story.pay().pay();
+    for (std::size_t i = 0; i < signatures.size(); ++i)
+      story.listing().blocks[i].transactions[0].signatures = {signatures[i]};
+    return payment_claim(story.payments, story.terms, "nonce-unique").state();
+  };
+  const std::string r(64, '1'), other(64, '2'), one = std::string(63, '0') + "1";
+  const std::string minus_one = "fffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364140";
+  CHECK(state_with({{r, one}, {other, one}}) == judge::ClaimState::Shown);
+  CHECK(state_with({{r, one}, {r, other}}) == judge::ClaimState::Violated);
+  CHECK(state_with({{r, one}, {r, minus_one}}) == judge::ClaimState::Waived);
+  CHECK(state_with({}) == judge::ClaimState::Waived);
 }
 
 TEST_CASE("a listing that contradicts itself shows nothing") {
@@ -184,11 +203,13 @@ TEST_CASE("a listed payment may not exceed what an order of an earlier run is ow
   story.pay().send("0xearlier", kEthers);
   story.payments.node->earlier_compared = 1;
   story.payments.node->earlier = {{"run-1", "0", "0xearlier", kEthers}};
-  CHECK(earlier_orders_claim(story.payments).state() == judge::ClaimState::Shown);
+  CHECK(payment_claim(story.payments, story.terms, "earlier-orders-settled").state() ==
+        judge::ClaimState::Shown);
   CHECK(story.transfers().outputs.state() == judge::ClaimState::Shown);
   story.payments.node->earlier[0].owed = kEthers - 1;
-  CHECK(earlier_orders_claim(story.payments).violations.at(0).text_argument("owed") ==
-        "20000000000000000000");
+  CHECK(payment_claim(story.payments, story.terms, "earlier-orders-settled")
+            .violations.at(0)
+            .text_argument("owed") == "20000000000000000000");
 }
 
 TEST_CASE("a key of one kind of chain is refused in a file of the other") {

@@ -9,7 +9,6 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/workload/payments/broadcast_log.h"
-#include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/judge/payment_clock.h"
 #include "chaos/workload/payments/sightings.h"
 #include "tests/unit/expected_finding.h"
@@ -22,24 +21,22 @@ namespace {
 using judge::ClaimState;
 using judge::test::has_finding;
 using judge::test::has_reason;
-using Wrongs = std::vector<Wrong>;
+using Wrongs = std::vector<std::string>;
 
 Wrongs wrongs_in(const Judgement& judged) {
   Wrongs out;
-  for (const PaymentFinding& finding : judged.findings) out.push_back(finding.rule);
+  for (const judge::Finding& finding : judged.findings) out.push_back(finding.code);
   return out;
 }
 
 OrderState last_state(Story& story) {
-  return story.judged().accounts.back().state;
+  return story.judged().states.back();
 }
 
 judge::Claim service_claim(Story& story, const std::string& id) {
-  const Judgement judged = story.judged();
-  const std::vector<judge::Claim> claims = service_claims(story.payments, story.terms, judged);
-  const judge::Claim* found = judge::find_claim(claims, id);
-  REQUIRE(found != nullptr);
-  return *found;
+  judge::Claim found = payment_claim(story.recorded(), story.terms, id);
+  REQUIRE(found.id == id);
+  return found;
 }
 
 ClaimState success_of(Story& story) {
@@ -76,15 +73,15 @@ TEST_CASE("an order may fail after an injected error, but not be paid then, or b
   SECTION("it is reported as failed, and paid") {
     story.tell(order, PaymentStatus::Failed, 10'200);
     story.pay(order, 11'000);
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidButReportedFailed});
+    CHECK(wrongs_in(story.judged()) == Wrongs{"paid-but-told-failed"});
   }
   SECTION("it is paid twice") {
     story.pay(order, 11'000);
     story.pay(order, 11'500);
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidTwice});
+    CHECK(wrongs_in(story.judged()) == Wrongs{"paid-twice"});
   }
   SECTION("it stays open") {
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost});
+    CHECK(wrongs_in(story.judged()) == Wrongs{"lost"});
   }
 }
 
@@ -107,15 +104,13 @@ TEST_CASE("a broadcast counts as forwarded, unless its tap lost or replaced it")
   CHECK(after("held") == 2);
 }
 
-TEST_CASE("a payment after its deadline is late and not lost, from rules 4 on") {
+TEST_CASE("a payment after its deadline is late and not lost") {
   Story story;
   story.pay(story.ask(1'000), 26'000);
   const Judgement judged = story.judged();
-  REQUIRE(wrongs_in(judged) == Wrongs{Wrong::Late});
-  CHECK(has_finding({judged.findings[0].stated}, {"paid-late", {{"waited_ms", 24'890}}}));
+  REQUIRE(wrongs_in(judged) == Wrongs{"paid-late"});
+  CHECK(has_finding({judged.findings[0]}, {"paid-late", {{"waited_ms", 24'890}}}));
   CHECK(judged.paid == 1);
-  story.terms.rules = judge::kNonceRules;
-  CHECK(story.judged().ruling == Ruling::Pass);
 }
 
 TEST_CASE("a payment is late only if the node was seen not to have it at its deadline") {
@@ -165,9 +160,7 @@ TEST_CASE("the deadline runs from the first report that an order is paid") {
     CHECK(last_state(story) == OrderState::Late);
   }
   SECTION("lost") {
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost});
-    story.terms.rules = judge::kNonceRules;
-    CHECK(story.judged().findings.empty());
+    CHECK(wrongs_in(story.judged()) == Wrongs{"lost"});
   }
 }
 
@@ -213,12 +206,12 @@ TEST_CASE("a stall puts a missed deadline in doubt, and never a second payment")
     CHECK(story.judged().findings.empty());
     CHECK(has_finding(story.judged().doubts, {"unpaid-while-stalled", {{"order", order.id}}}));
     story.stall(3'000, 3'100);
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost});
+    CHECK(wrongs_in(story.judged()) == Wrongs{"lost"});
   }
   SECTION("a part that returns late") {
     story.pay(order, 2'200);
     story.payments.absences = {{"payout", 10'000 * kMs, 16'000 * kMs, 5'000 * kMs, {}}};
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::NotBackInTime});
+    CHECK(wrongs_in(story.judged()) == Wrongs{"not-back-in-time"});
     story.stall(11'000, 12'000);
     CHECK(story.judged().findings.empty());
     CHECK(has_finding(story.judged().doubts, "missed-while-stalled"));
@@ -227,7 +220,7 @@ TEST_CASE("a stall puts a missed deadline in doubt, and never a second payment")
     story.pay(order, 9'000);
     story.pay(order, 9'500);
     story.stall(0, 100'000);
-    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidTwice});
+    CHECK(wrongs_in(story.judged()) == Wrongs{"paid-twice"});
   }
 }
 
@@ -238,17 +231,15 @@ TEST_CASE("a service that never paid, and met no fault, does not work yet") {
   CHECK(story.judged().ruling == Ruling::Inconclusive);
   CHECK(
       judge::test::is_finding(story.judged().doubts.at(0), {"does-not-work-yet", {{"count", 2}}}));
-  story.terms.rules = judge::kNonceRules;
-  CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost, Wrong::Lost});
 }
 
 TEST_CASE("an order that a working service loses without a fault says so") {
   Story story;
   story.pay_each(1, 1);
   story.ask(2'000);
-  CHECK(has_finding({story.judged().findings.at(0).stated}, "lost-without-fault"));
+  CHECK(has_finding({story.judged().findings.at(0)}, "lost-without-fault"));
   story.crash(3'000, 4'000);
-  CHECK_FALSE(has_finding({story.judged().findings.at(0).stated}, "lost-without-fault"));
+  CHECK_FALSE(has_finding({story.judged().findings.at(0)}, "lost-without-fault"));
 }
 
 TEST_CASE("an order that was reported as paid may fail only if its payment was taken back") {
@@ -258,13 +249,9 @@ TEST_CASE("an order that was reported as paid may fail only if its payment was t
   CHECK(last_state(story) == OrderState::Failed);
   story.payments.statuses.insert(story.payments.statuses.begin(),
                                  {order.id, PaymentStatus::Paid, 14'000 * kMs});
-  CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidThenReportedFailed});
+  CHECK(wrongs_in(story.judged()) == Wrongs{"paid-then-told-failed"});
   SECTION("a reorganisation") {
     story.payments.faults[0].taken_back = {order.id};
-    CHECK(story.judged().findings.empty());
-  }
-  SECTION("older rules") {
-    story.terms.rules = judge::kNonceRules;
     CHECK(story.judged().findings.empty());
   }
 }
@@ -460,15 +447,15 @@ TEST_CASE("success_percent also holds before the first fault, after a warm-up") 
 
 TEST_CASE("a later run of a series leaves no order unpaid, even without a fault") {
   Story story;
-  const auto claims = [&] { return service_claims(story.payments, story.terms, story.judged()); };
+  const auto claim = [&] { return payment_claim(story.recorded(), story.terms, "orders-succeed"); };
   story.payments.node->earlier_compared = 1;
   story.refuse_each(1, 2);
   story.pay_each(3, 9);
-  CHECK(claims().empty());
+  CHECK(claim().id.empty());
   story.refuse_each(10, 10);
   CHECK(has_finding(service_claim(story, "orders-succeed").doubts, "orders-unpaid-in-later-run"));
   story.payments.node->earlier_compared = 0;
-  CHECK(claims().empty());
+  CHECK(claim().id.empty());
 }
 
 TEST_CASE("without an order outside faults, the share that is paid is not shown") {

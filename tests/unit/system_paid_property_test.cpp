@@ -10,6 +10,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/prng.h"
+#include "tests/unit/payment_claims.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
@@ -27,14 +28,13 @@ struct Behaviour {
   std::vector<std::vector<double>> transactions;  // shares of the amount, by output
   std::vector<AttemptOutcome> answers;
   std::vector<PaymentStatus> statuses;
-  std::set<Wrong> wrong;
+  std::set<std::string> wrong;
   bool undecided = false;
   bool late = false;  // its last transaction is made when everything else is mined
 };
 
 const std::vector<Behaviour>& behaviours() {
   using enum roulette::chaos::workload::payments::AttemptOutcome;
-  using enum Wrong;
   static const std::vector<Behaviour> kAll = {
       {"pays", {{1}}, {Accepted}, {}, {}},
       {"pays, asked three times",
@@ -50,22 +50,30 @@ const std::vector<Behaviour>& behaviours() {
        {Accepted},
        {PaymentStatus::Open, PaymentStatus::Failed},
        {}},
-      {"a batch that pays twice", {{1, 1}}, {Accepted}, {PaymentStatus::Paid}, {PaidTwice}},
-      {"one output for two requests", {{2}}, {Unanswered, Accepted}, {}, {PaidTwice}},
-      {"broadcasts before it records", {{1}, {1}}, {Unanswered, Accepted}, {}, {PaidTwice}},
-      {"a fee bumped with other coins", {{1}, {1}}, {Accepted}, {PaymentStatus::Paid}, {PaidTwice}},
-      {"a retry after the end", {{1}, {1}}, {Accepted, Accepted}, {}, {PaidTwice}, false, true},
-      {"refuses and pays", {{1}}, {Refused}, {}, {RefusedAndPaid}},
-      {"pays and says failed", {{1}}, {Accepted}, {PaymentStatus::Failed}, {PaidButReportedFailed}},
+      {"a batch that pays twice", {{1, 1}}, {Accepted}, {PaymentStatus::Paid}, {"paid-twice"}},
+      {"one output for two requests", {{2}}, {Unanswered, Accepted}, {}, {"paid-twice"}},
+      {"broadcasts before it records", {{1}, {1}}, {Unanswered, Accepted}, {}, {"paid-twice"}},
+      {"a fee bumped with other coins",
+       {{1}, {1}},
+       {Accepted},
+       {PaymentStatus::Paid},
+       {"paid-twice"}},
+      {"a retry after the end", {{1}, {1}}, {Accepted, Accepted}, {}, {"paid-twice"}, false, true},
+      {"refuses and pays", {{1}}, {Refused}, {}, {"refused-and-paid"}},
+      {"pays and says failed",
+       {{1}},
+       {Accepted},
+       {PaymentStatus::Failed},
+       {"paid-but-told-failed"}},
       {"pays twice and says failed",
        {{1}, {1}},
        {Accepted},
        {PaymentStatus::Failed},
-       {PaidTwice, PaidButReportedFailed}},
-      {"pays half", {{0.5}}, {Accepted}, {}, {OtherAmount}},
-      {"pays half too much", {{1, 0.5}}, {Accepted}, {}, {OtherAmount}},
-      {"forgets", {}, {Accepted}, {PaymentStatus::Open}, {Lost}},
-      {"says paid and does not pay", {}, {Unanswered}, {PaymentStatus::Paid}, {Lost}},
+       {"paid-twice", "paid-but-told-failed"}},
+      {"pays half", {{0.5}}, {Accepted}, {}, {"other-amount"}},
+      {"pays half too much", {{1, 0.5}}, {Accepted}, {}, {"other-amount"}},
+      {"forgets", {}, {Accepted}, {PaymentStatus::Open}, {"lost"}},
+      {"says paid and does not pay", {}, {Unanswered}, {PaymentStatus::Paid}, {"lost"}},
       {"nobody knows", {}, {Unanswered, Unanswered}, {PaymentStatus::Open}, {}, true},
       {"refused once, unanswered once", {}, {Refused, Unanswered}, {}, {}, true},
       {"pays and calls the retry a conflict",
@@ -82,7 +90,7 @@ struct World {
   chaos::experiment::Prng draw;
   test::TestChain blocks;
   Payments payments;
-  std::map<std::string, std::set<Wrong>> truth;
+  std::map<std::string, std::set<std::string>> truth;
   std::vector<bitcoin::Transaction> made, late;
   std::string description;
   bool undecided = false;
@@ -161,8 +169,9 @@ TEST_CASE("the judge finds exactly what a payout service did wrong, over reorgan
     terms.fee_from_amount = fees ? kFee : 0;
     const Judgement judged = judge_payments(world.payments, terms);
 
-    std::map<std::string, std::set<Wrong>> found;
-    for (const PaymentFinding& finding : judged.findings) found[finding.order].insert(finding.rule);
+    std::map<std::string, std::set<std::string>> found;
+    for (const chaos::judge::Finding& finding : judged.findings)
+      found[finding.text_argument("order")].insert(finding.code);
     INFO("seed " << seed << "\n" << world.description);
     REQUIRE(found == world.truth);
     REQUIRE(judged.doubts.empty() == !world.undecided);

@@ -6,6 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/unit/expected_finding.h"
+#include "tests/unit/payment_claims.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
@@ -53,7 +54,7 @@ struct Case {
     REQUIRE(judged.findings.size() <= 1);
     if (judged.findings.empty()) return "";
     CHECK(judged.ruling == Ruling::Fail);
-    return wrong_name(judged.findings[0].rule);
+    return judged.findings[0].code;
   }
   chaos::judge::Finding doubted() {
     const Judgement judged = judge();
@@ -92,18 +93,15 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   twice.blocks.mine({second});
   const Judgement judged = twice.judge();
   REQUIRE(judged.findings.size() == 1);
-  const PaymentFinding& finding = judged.findings[0];
-  CHECK(finding.rule == Wrong::PaidTwice);
-  CHECK(finding.order == "pay-1");
-  CHECK(finding.paid == 2 * kAmount);
-  REQUIRE(finding.arrivals.size() == 2);
+  const chaos::judge::Finding& finding = judged.findings[0];
+  CHECK(is_finding(finding, {"paid-twice", {{"order", "pay-1"}, {"paid_sat", 2 * kAmount}}}));
+  REQUIRE(finding.causes.size() == 2);
   for (const auto& tx : {first, second})
-    CHECK(has_finding(finding.stated.causes,
+    CHECK(has_finding(finding.causes,
                       {"output", {{"txid", bitcoin::txid_to_hex(bitcoin::txid(tx))}}}));
-  for (const Arrival& arrival : finding.arrivals)
-    CHECK(has_finding(finding.stated.causes, {"output", {{"block", arrival.block}}}));
-  CHECK(is_finding(finding.stated, {"paid-twice", {{"address", twice.order.address}}}));
-  CHECK(has_finding(finding.stated.causes, {"output", {{"height", 102}}}));
+  CHECK(finding.causes[0].text_argument("block") != finding.causes[1].text_argument("block"));
+  CHECK(is_finding(finding, {"paid-twice", {{"address", twice.order.address}}}));
+  CHECK(has_finding(finding.causes, {"output", {{"height", 102}}}));
 }
 
 TEST_CASE("one transaction, even one output, can pay twice") {
@@ -113,11 +111,22 @@ TEST_CASE("one transaction, even one output, can pay twice") {
   CHECK(Case().pay(2 * kAmount).found() == "paid-twice");
 }
 
+TEST_CASE("one payment with the wrong decimals is another amount, and two are still two") {
+  for (const std::int64_t paid_sat : {kAmount * 100, kAmount / 100}) {
+    const Judgement judged = Case().pay(paid_sat).judge();
+    REQUIRE(judged.findings.size() == 1);
+    CHECK(judged.findings[0].code == "other-amount");
+    CHECK(has_finding(judged.findings[0].causes, {"decimals-differ", {{"digits", 2}}}));
+  }
+  CHECK(is_finding(Case().pay(kAmount * 100).pay(kAmount * 100).judge().findings.at(0),
+                   {"paid-twice", {{"times", 2}}}));
+}
+
 TEST_CASE("accepted and not paid is lost only when its time is over") {
   Case lost;
   Judgement judged = lost.pay_another().judge();
   REQUIRE(judged.findings.size() == 1);
-  CHECK(judged.findings[0].rule == Wrong::Lost);
+  CHECK(judged.findings[0].code == "lost");
 
   // The time counts from the last return of a part.
   lost.payments.absences = {{"payout", 90 * kSecond, 95 * kSecond, {}, {}}};
@@ -144,7 +153,7 @@ TEST_CASE("the time of a payment does not run while blocks are held") {
   CHECK(is_finding(judged(91).doubts.at(0), {"unpaid-before-deadline", {{"left_ms", 1'000}}}));
 }
 
-TEST_CASE("an order that its status leaves open is a doubt, and was none under the first rules") {
+TEST_CASE("an order that its status leaves open is a doubt") {
   Case open;
   const Order other{"pay-2", test::test_address(2), kAmount};
   open.pay().terms.asks_status = true;
@@ -162,8 +171,6 @@ TEST_CASE("an order that its status leaves open is a doubt, and was none under t
   }
   open.payments.statuses.push_back({"pay-2", PaymentStatus::Open, 6 * kSecond});
   CHECK(is_finding(open.doubted(), {"orders-still-open", {{"count", 1}, {"order", "pay-2"}}}));
-  open.terms.rules = chaos::judge::kFirstRules;
-  CHECK(open.judge().ruling == Ruling::Pass);
 }
 
 TEST_CASE("what the status calls paid and is not is lost, too") {

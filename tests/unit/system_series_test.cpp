@@ -10,7 +10,6 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "chaos/workload/payments/late_payments.h"
 #include "chaos/workload/payments/series_orders.h"
@@ -54,7 +53,8 @@ class Series {
     REQUIRE(kept.ok());
     for (const Order& one : orders) REQUIRE(kept->note(one, start).ok());
     CHECK(kept->close(own, payments.chain, payments.node.emplace()).ok() != leaves_doubt);
-    const std::vector<judge::Finding> found = earlier_orders_claim(payments).violations;
+    const std::vector<judge::Finding> found =
+        payment_claim(payments, {}, "earlier-orders-settled").violations;
     CHECK(found == verifier_(name, history));
     return found;
   }
@@ -117,7 +117,8 @@ TEST_CASE("the orders and the blocks of a run that was killed are left to the ne
   payments.chain = {
       compared, series.blocks.chain().tip, {series.blocks.chain().blocks.back()}, {}, {}};
   REQUIRE(next.close({}, payments.chain, payments.node.emplace()).ok());
-  CHECK(earlier_orders_claim(payments).violation_count == (twice > 0 ? 1U : 0U));
+  CHECK(payment_claim(payments, {}, "earlier-orders-settled").violation_count ==
+        (twice > 0 ? 1U : 0U));
 }
 
 TEST_CASE("an order that cannot be written to the series is an error") {

@@ -131,8 +131,8 @@ TEST_CASE("a part that was hit does not take part merely by naming the address o
     run.faults.clear();
     CHECK(run.takes_part());
   }
-  SECTION("records of older rules are judged as before") {
-    run.recorded_under = kNonceRules;
+  SECTION("older records name no owner") {
+    run.folder_version = FolderVersion::WithHolds;
     CHECK(run.takes_part());
   }
 }

@@ -12,6 +12,7 @@
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/part_targets.h"
+#include "tests/unit/payment_claims.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
@@ -58,16 +59,12 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   }
 }
 
-TEST_CASE("a broadcast that cannot be read leaves a claim open, where older rules passed") {
+TEST_CASE("a broadcast that cannot be read leaves a claim open") {
   SystemRun run;
   const json unread =
       GENERATE(json{{"transactions", json::array({"00"})}}, json{{"transactions_omitted", true}});
   run.edit("state/taps.ndjson", {{"fate", "passed"}}, unread);
   doubted(run.judged(), {"transactions-unread", {{"count", 1}}});
-  run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
-  const chaos::judge::Verdict older = run.judged();
-  CHECK(older.verdict == VerdictKind::Pass);
-  CHECK(chaos::judge::test::has_finding(older.older_limits, {"transactions-unread"}));
 }
 
 TEST_CASE("the journal records who stopped a run as a code, whatever its sentence says") {
@@ -147,9 +144,9 @@ TEST_CASE("a promise counts from its first yes, however often it is repeated") {
   payments.attempts = {{"a", kYes, 1, 2}, {"b", kYes, 1, 2}, {"b", kYes, 50'000'000, 51'000'000}};
   payments.chain = chain.chain();
   payments.end_us = 52'000'000;
-  const auto judged = judge_payments(payments, {1, 5'000'000, 0, 1});
+  const auto judged = judge_payments(payments, {1, 5'000'000});
   REQUIRE(judged.findings.size() == 1);
-  CHECK(judged.findings[0].rule == chaos::workload::payments::Wrong::Lost);
+  CHECK(judged.findings[0].code == "lost");
 }
 
 TEST_CASE("an order is overdue once the time between all faults exceeds its deadline") {

@@ -49,7 +49,8 @@ class PaymentSeries {
 // By the earlier orders that the run has copied into its records.
 std::optional<judge::Claim> earlier_orders_settled(const PaymentFacts& facts) {
   const std::optional<NodeFacts>& node = facts.payments.node;
-  if (facts.orders.empty() || !node || (node->earlier_compared == 0 && node->earlier.empty()))
+  if (!facts.payments.defects.empty() || facts.mined.defect || !node ||
+      (node->earlier_compared == 0 && node->earlier.empty()))
     return std::nullopt;
   judge::Claim out = judge::Claim::shown({}, node->earlier_compared);
   OrderBook book;
