@@ -36,14 +36,8 @@ struct ExplainOptions {
 
 constexpr std::size_t kMostLines = 80;
 
-// Of `verdict.reasons[index]`.
-const judge::Finding& finding_of_reason(const judge::Verdict& verdict, std::size_t index) {
-  const std::vector<judge::Finding>& fail = verdict.findings.fail;
-  return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
-}
-
 std::string remedy_of_reason(const judge::Verdict& verdict, std::size_t index) {
-  return evidence::programme::remedy_in(verdict, finding_of_reason(verdict, index));
+  return evidence::programme::remedy_in(verdict, judge::finding_of_reason(verdict, index));
 }
 
 void print_story(const std::vector<Moment>& story, const std::string& run_dir) {
@@ -62,7 +56,9 @@ void print_story(const std::vector<Moment>& story, const std::string& run_dir) {
 
 void print_text(const judge::Verdict& verdict, const std::string& run_dir,
                 const std::string& violation, const std::vector<Moment>& story) {
-  const auto shown = [&run_dir](const std::string& text) { return unmasked(text, run_dir); };
+  const auto shown = [&run_dir](const std::string& text) {
+    return unmasked(judge::with_short_keys(text), run_dir);
+  };
   std::cout << shown(verdict.summary) << ".\n"
             << verdict.headline << "\n"
             << run_dir << ": " << judge::verdict_name(verdict.verdict) << " ("
@@ -71,17 +67,19 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
             << judge::completed_word(verdict) << ")" << std::endl;
   if (verdict.reasons.empty())
     std::printf("Every required invariant was checked and holds.\n");
-  for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
-    std::printf("- %s\n", shown(verdict.reasons[i]).c_str());
+  const std::vector<std::string> reasons = judge::abridged_reasons(verdict);
+  for (std::size_t i = 0; i < reasons.size(); ++i) {
+    if (!reasons[i].empty()) std::printf("- %s\n", shown(reasons[i]).c_str());
+    if (reasons[i] != verdict.reasons[i]) continue;
     if (const std::string advice = remedy_of_reason(verdict, i); !advice.empty())
-      std::printf("    %s\n", advice.c_str());
+      std::printf("    %s\n", shown(advice).c_str());
   }
   for (const std::string& id : judge::not_applicable(verdict))
     std::printf("Did not apply: %s\n", id.c_str());
   for (const std::string& line : judge::other_result_lines(verdict))
     std::printf("%s\n", line.c_str());
   for (const std::string& line : judge::coverage_lines(verdict))
-    std::printf("Coverage: %s\n", line.c_str());
+    std::printf("Coverage: %s\n", shown(line).c_str());
   if (violation.empty()) return;
   if (verdict.stories.empty()) {
     std::printf("\nTimeline of the first violation:\n  %s\n", shown(violation).c_str());
@@ -94,8 +92,6 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
                 verdict.labels.operation.c_str());
   else
     print_story(story, run_dir);
-  if (!verdict.stories.empty() && !verdict.stories.front().remedy.empty())
-    std::printf("\nTo fix it: %s\n", verdict.stories.front().remedy.c_str());
 }
 
 json explanation_json(const judge::Verdict& verdict, const std::string& run_dir) {
@@ -108,7 +104,7 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
            {"story", json::array()}};
   out["first_screen"] = json(html::first_screen_json(evidence::first_screen_of(verdict)));
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
-    const judge::Finding& finding = finding_of_reason(verdict, i);
+    const judge::Finding& finding = judge::finding_of_reason(verdict, i);
     out["reasons"].push_back({{"text", verdict.reasons[i]},
                               {"code", finding.code},
                               {"remedy", remedy_of_reason(verdict, i)}});
@@ -137,6 +133,8 @@ Result<int> explain_run(const std::string& run_dir, bool as_json, bool with_reme
   else
     print_text(*verdict, run_dir, evidence::programme::first_violation(*verdict),
                evidence::programme::timeline_of(run_dir, *verdict));
+  if (const std::string remedy = judge::remedy_line(*verdict); !as_json && !remedy.empty())
+    std::printf("\n%s\n", judge::with_short_keys(remedy).c_str());
   return kExitPass;
 }
 

@@ -110,9 +110,10 @@ std::string points_words(const Strength& strength) {
   return std::to_string(tested) + " of " + counted(strength.points_seen->size(), "point");
 }
 
+// The built-in cluster, which alone sees no points, counts all its signers as one role.
 std::string parts_words(const Strength& strength) {
   return "hit " + std::to_string(strength.parts_hit.size()) + " of " +
-         counted(strength.parts.size(), "part");
+         counted(strength.parts.size(), strength.points_seen ? "part" : "role");
 }
 
 // The other lower bounds say how much the run must test, and not what the system must achieve.

@@ -2,6 +2,7 @@
 #include "chaos/judge/verdict_summary.h"
 
 #include <algorithm>
+#include <regex>
 #include <utility>
 
 #include "chaos/judge/fault_proof.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::size_t kMostPointsListed = 8;  // verdict.json has all
 constexpr std::size_t kMostSteps = 40;        // a client may retry for as long as the load lasts
+constexpr std::size_t kMostViolationsListed = 3;  // of one claim
 constexpr std::size_t kShownHexDigits = 12;
 constexpr char kTapRole[] = "tap";
 
@@ -23,13 +25,15 @@ std::string whole_tenths(std::int64_t ms) {
   return std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s";
 }
 
-std::string points_line(const Coverage& coverage) {
-  std::string out = counted(coverage.points_tested.size(), "point") + " tested, " +
-                    std::to_string(coverage.points_observed.size()) + " observed";
+// The counts are those of the strength, in which a timed fault has no point.
+std::string points_line(const Strength& strength) {
+  std::string out = counted(strength.points_tested.size(), "point") + " tested";
+  if (!strength.points_seen) return out;
+  out += ", " + std::to_string(strength.points_seen->size()) + " observed";
   std::size_t untested = 0;
-  for (const auto& point : coverage.points_observed) {
-    if (coverage.points_tested.contains(point.first) || ++untested > kMostPointsListed) continue;
-    out += (untested == 1 ? "; observed and not tested: " : ", ") + point.first;
+  for (const std::string& point : *strength.points_seen) {
+    if (strength.points_tested.contains(point) || ++untested > kMostPointsListed) continue;
+    out += (untested == 1 ? "; observed and not tested: " : ", ") + point;
   }
   if (untested > kMostPointsListed)
     out += " and " + std::to_string(untested - kMostPointsListed) + " more";
@@ -110,7 +114,7 @@ std::vector<TimelineStep> folded(std::vector<TimelineStep> steps) {
 std::vector<std::string> coverage_lines(const Verdict& verdict) {
   const Coverage& coverage = verdict.coverage;
   std::vector<std::string> out{
-      points_line(coverage),
+      points_line(verdict.strength),
       "strength: " + strength_sentence(verdict.strength, verdict.labels.operation)};
   if (coverage.watched_ms)
     out.push_back("watched for " + whole_tenths(*coverage.watched_ms) + " after the last fault");
@@ -167,6 +171,43 @@ std::vector<std::string> other_result_lines(const Verdict& verdict) {
           ", which judged the run: " + verdict_name(verdict.stated()) + "; under today's rules " +
           std::to_string(kCurrentRules) + ": " + verdict_name(verdict.today()) +
           " (the worse result counts)"};
+}
+
+std::string remedy_line(const Verdict& verdict) {
+  const bool failed = verdict.verdict == VerdictKind::Fail;
+  std::string remedy = verdict.stories.empty() ? "" : verdict.stories.front().remedy;
+  // The timeline of a violation knows its cause, and may have no remedy on purpose.
+  if (!failed || verdict.stories.empty()) {
+    for (const Finding& one : failed ? verdict.findings.fail : verdict.findings.inconclusive) {
+      if (remedy.empty()) remedy = remedy_of(one);
+    }
+  }
+  return remedy.empty() ? "" : (failed ? "To fix it: " : "To decide it: ") + remedy;
+}
+
+const Finding& finding_of_reason(const Verdict& verdict, std::size_t index) {
+  const std::vector<Finding>& fail = verdict.findings.fail;
+  return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
+}
+
+std::vector<std::string> abridged_reasons(const Verdict& verdict) {
+  std::vector<std::string> out = verdict.reasons;
+  std::map<std::string, std::size_t> seen;
+  for (std::size_t i = 0; i < std::min(out.size(), verdict.findings.fail.size()); ++i) {
+    const Claim* claim = find_claim(verdict.claims, verdict.findings.fail[i].invariant);
+    if (claim == nullptr || claim->violation_count <= kMostViolationsListed + 1) continue;
+    const std::size_t before = seen[claim->id]++;
+    if (before > kMostViolationsListed) out[i].clear();
+    if (before == kMostViolationsListed)
+      out[i] = claim->id + ": and " + counted(claim->violation_count - before, "more violation");
+  }
+  return out;
+}
+
+std::string with_short_keys(const std::string& text) {
+  static const std::regex kPrefixed(
+      R"((^|[ `(])system\.(payment|signing|parts|taps|chain|hosts)\b)");
+  return std::regex_replace(text, kPrefixed, "$1$2");
 }
 
 void add_fault_steps(const FaultRecord& fault, const std::string& record,

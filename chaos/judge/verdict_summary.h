@@ -27,6 +27,15 @@ struct FaultRecord;
 [[nodiscard]] std::string unanswered_line(const Quantiles& baseline, const Quantiles& disturbed);
 // Both results of `Verdict::older`, if they differ.
 [[nodiscard]] std::vector<std::string> other_result_lines(const Verdict& verdict);
+// "To decide it: ..." or "To fix it: ...", as full sentences. Empty if there is no remedy.
+[[nodiscard]] std::string remedy_line(const Verdict& verdict);
+// `Verdict::reasons[index]` as data.
+[[nodiscard]] const Finding& finding_of_reason(const Verdict& verdict, std::size_t index);
+// What a list shows for each of `Verdict::reasons`: the first few violations of a claim, then one
+// line that counts its others, then nothing.
+[[nodiscard]] std::vector<std::string> abridged_reasons(const Verdict& verdict);
+// Names each key from below `system`, which a file in the short form does not have.
+[[nodiscard]] std::string with_short_keys(const std::string& text);
 
 // Appends the injection of a fault that fired, and its victim's recovery. `record` is the fault's.
 void add_fault_steps(const FaultRecord& fault, const std::string& record,

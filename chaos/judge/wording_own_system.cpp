@@ -1,4 +1,5 @@
 // Templates for the findings about a user's own system, whatever its workload. See wording.h.
+#include "chaos/judge/remedies.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::chaos::judge {
@@ -68,11 +69,11 @@ std::span<const Wording> own_system_wording() {
       {"no-part-restarted", "no fault took a part down that was meant to return"},
 
       // ---- the run
-      {"run-not-ended", "events.ndjson ends before the run did"},
-      {"schedule-not-recorded", "no record says which schedule was followed"},
-      {"terms-differ", "the terms in {file} do not match the experiment"},
-      {"part-not-described", "{file} does not identify the process of {part}"},
-      {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
+      {"run-not-ended", "events.ndjson ends before the run did", kIncomplete},
+      {"schedule-not-recorded", "no record says which schedule was followed", kIncomplete},
+      {"terms-differ", "the terms in {file} do not match the experiment", kOtherExperiment},
+      {"part-not-described", "{file} does not identify the process of {part}", kAltered},
+      {"tap-not-described", "{file} lacks the addresses of the tap {tap}", kAltered},
 
       // ---- what was not tested
       {"faults-not-injected", "these optional faults were not injected: {faults}",
@@ -97,7 +98,8 @@ std::span<const Wording> own_system_wording() {
       {"turns-not-sent",
        "the load generator skipped {turns#request} as too late; the latencies do not include them",
        "The system or the machine cannot keep up with the load: lower `rate_per_s`."},
-      {"too-few-signatures", "fewer than two messages were signed, so no nonces could be compared"},
+      {"too-few-signatures", "fewer than two messages were signed, so no nonces could be compared",
+       kMoreLoad},
   };
   return kTable;
 }

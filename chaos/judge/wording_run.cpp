@@ -1,19 +1,8 @@
 // Templates for findings about any run: its records, faults, floors and coverage. See wording.h.
+#include "chaos/judge/remedies.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::chaos::judge {
-namespace {
-
-constexpr std::string_view kMoreLoad =
-    "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`.";
-constexpr std::string_view kOtherExperiment =
-    "The records do not belong to this experiment file and seed. Run the experiment again.";
-constexpr std::string_view kIncomplete =
-    "The run folder is incomplete. Restore the missing file, or run the experiment again.";
-constexpr std::string_view kAltered =
-    "The run folder was changed or damaged. Restore the original, or run the experiment again.";
-
-}  // namespace
 
 std::span<const Wording> run_wording() {
   static constexpr Wording kTable[] = {
@@ -28,7 +17,7 @@ std::span<const Wording> run_wording() {
       {"token-record-missing", "there is no record of its token"},
       {"token-calls-differ", "its token recorded {calls#affected call}"},
       {"token-timeout-ignored", "its signer waited longer than its timeout"},
-      {"faults-unreadable", "{causes}: no fault is proven"},
+      {"faults-unreadable", "{causes}: no fault is proven", kAltered},
       {"fault-not-fired", "fault {fault} ({signal} to {victim} at {point}) did not fire[: {why}]",
        "Use a longer load (`duration_s`, --duration), an earlier time or a smaller `occurrence`. "
        "`roulette killpoints` lists the points."},
@@ -83,31 +72,33 @@ std::span<const Wording> run_wording() {
        "A process exited without a fault. Read its log in logs/."},
       // completeness of the records
       {"second-tables-digest", "the digest of the tables is recorded twice"},
-      {"memory-not-recorded", "journal.json lacks the memory use of the role {role}"},
+      {"memory-not-recorded", "journal.json lacks the memory use of the role {role}", kAltered},
       {"record-of-no-process", "{file} belongs to no process of the experiment", kAltered},
       {"file-missing", "{file} is missing", kIncomplete},
       {"file-reformatted", "{file} is not in the tool's canonical format", kAltered},
       {"file-field-missing", "{file} lacks the key '{field}'", kAltered},
-      {"program-not-recorded", "{file} does not identify the program {program}"},
+      {"program-not-recorded", "{file} does not identify the program {program}", kAltered},
       // record_reader.cpp
-      {"record-format-missing", "the first line names no format; expected format '{format}'"},
-      {"record-format-differs", "format '{found}' where '{format}' was expected"},
-      {"record-version-missing", "format '{format}' has no version"},
+      {"record-format-missing", "the first line names no format; expected format '{format}'",
+       kAltered},
+      {"record-format-differs", "format '{found}' where '{format}' was expected", kAltered},
+      {"record-version-missing", "format '{format}' has no version", kAltered},
       {"record-version-unknown",
        "format '{format}' version {version}, which this reader does not know (it knows {detail})",
        "Judge these records with the version of roulette that wrote them."},
-      {"record-invalid", "{detail}"},
+      {"record-invalid", "{detail}", kAltered},
       {"record-torn", "the last line is truncated", kAltered},
-      {"record-not-json", "not a JSON object"},
-      {"record-unreadable", "the file cannot be read"},
-      {"record-empty", "the file is empty"},
+      {"record-not-json", "not a JSON object", kAltered},
+      {"record-unreadable", "the file cannot be read", kAltered},
+      {"record-empty", "the file is empty", kAltered},
       // findings.cpp
       {"several-defects", "{causes} (and {more#more defect})"},
-      {"nothing-checked", "nothing was checked"},
+      {"nothing-checked", "nothing was checked", kMoreLoad},
       // required invariants and coverage
-      {"no-fault-tested", "no fault was proven, so the run says nothing about failures"},
+      {"no-fault-tested", "no fault was proven, so the run says nothing about failures",
+       "Add a fault under `faults`, at a point that the load reaches."},
       {"invariant-untested", "{id} was not exercised"},
-      {"claim-unchecked", "nothing was checked for {id}"},
+      {"claim-unchecked", "nothing was checked for {id}", kMoreLoad},
       {"required-not-exercised", "{invariant} is required, but was not exercised[: {causes}]",
        "Add a fault or probe that exercises it. For the built-in cluster, you can also remove it "
        "from `require`."},

@@ -20,6 +20,8 @@ MADE = re.compile(r'(?:\bFinding(?: \w+)?\(|\{(?="[a-z]+-[^"]*",\s*\{\{")|'
                   r'(?:violation|inconclusive|not_exercised|note|doubt|fail|'
                   r'(?:inconclusive|fail|limits)\.push_back)\((?:[^;"{}]*,)?\s*\{)\s*"([^"]*)"')
 FOR_ANY_FAULT = {"fault-too-short"}  # a new kind of fault must not change the judge
+# Notes, waivers, and parts of a sentence that stand as the cause of a finding with a remedy.
+NEED_NO_REMEDY = ROOT / "tests/lint/findings_without_remedy.txt"
 MEMBERS = {"causes", "detail", "invariant", "at"}
 
 
@@ -29,6 +31,13 @@ def templates():
         for code, text in re.findall(r'\{"([^"]+)",\s*((?:%s\s*)+)' % STRING, table):
             found[code].append(re.sub(r'"\s+"', "", text))
     return found
+
+
+def without_remedy():
+    """Of the findings that a user's own system can get."""
+    cluster = (ROOT / "chaos/cluster/judge/wording_cluster.cpp").read_text()
+    return {code for table in TABLES if table != cluster
+            for code in re.findall(r'\{"([^"]+)",\s*(?:%s\s*)+\}' % STRING, table)}
 
 
 def argument_names(text, start):
@@ -64,6 +73,9 @@ class Wording(unittest.TestCase):
                 self.assertTrue(code in known, "no template")
                 required = re.findall(r"\{(\w+)[}#]", re.sub(r"\[.*?\]", "", known[code][0]))
                 self.assertEqual(set(required) - MEMBERS - names, set())
+
+    def test_each_finding_has_a_remedy_or_needs_none(self):
+        self.assertEqual(without_remedy(), set(NEED_NO_REMEDY.read_text().split()))
 
     def test_each_template_is_used(self):
         sources = "".join(SOURCES.values())

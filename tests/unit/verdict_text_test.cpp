@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <set>
 #include <string>
 
 namespace {
@@ -72,6 +73,46 @@ TEST_CASE("a terminal's sentences are broken at words, and its commands stay who
   CHECK(times_in(closing, "\nnext: roulette explain " + folder + "\n") == 1);
   CHECK(times_in(verdict_text(verdict, folder, "roulette", std::nullopt).closing,
                  verdict.summary) == 1);
+}
+
+TEST_CASE("an inconclusive run ends with the edit that would decide it") {
+  judge::Verdict verdict;
+  verdict.findings.inconclusive = {judge::Finding("no-fault-tested")};
+  CHECK(verdict_text(verdict, "runs/a", "roulette", std::nullopt)
+            .closing.ends_with("\nTo decide it: Add a fault under `faults`, at a point that the "
+                               "load reaches.\ninconclusive\n"));
+}
+
+TEST_CASE("a pass says that nonces were not checked, and names keys as a short file has them") {
+  judge::Verdict verdict;
+  verdict.verdict = judge::VerdictKind::Pass;
+  verdict.claims = {judge::Claim::waived("member-nonces-unique", "system.signing.driver",
+                                         judge::Finding("member-nonces-unseen"))};
+  const auto text = verdict_text(verdict, "runs/a", "roulette", std::nullopt);
+  CHECK(times_in(text.closing, "\nNonce reuse, which can reveal a key, is not ruled out") == 1);
+  CHECK(times_in(text.details, "waived by `signing.driver`") == 1);
+}
+
+TEST_CASE("every line of a run has the same count of points") {
+  judge::Verdict verdict;
+  verdict.faults_by_point = verdict.coverage.points_tested = {{"a", 1}, {"time", 2}};
+  verdict.strength.points_tested = {"a"};
+  verdict.strength.points_seen = std::set<std::string>{"a", "b"};
+  const std::string details = verdict_text(verdict, "runs/a", "roulette", std::nullopt).details;
+  for (const char* part : {"proven, at 1 point\n", "1 point tested, 2 observed", "1 of 2 points"})
+    CHECK(times_in(details, part) == 1);
+}
+
+TEST_CASE("the first violations of a claim are listed, and the others are counted") {
+  judge::Verdict verdict = failed_with(20);
+  judge::Finding twice("paid-again");
+  twice.invariant = "paid-once";
+  verdict.findings.fail.assign(20, twice);
+  verdict.claims = {judge::Claim::violated("paid-once", twice)};
+  verdict.claims[0].violation_count = 56;
+  const std::string details = verdict_text(verdict, "runs/a", "roulette", std::nullopt).details;
+  CHECK(times_in(details, "was paid twice") == 3);
+  CHECK(times_in(details, "paid-once: and 53 more violations") == 1);
 }
 
 }  // namespace printed

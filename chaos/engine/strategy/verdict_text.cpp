@@ -13,6 +13,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/base/text/wrapped_text.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
@@ -30,7 +31,7 @@ class VerdictLines {
   }
   // Further lines of `line` begin below its first word.
   void after(const std::string& head, const std::string& masked_line) {
-    const std::string line = unmasked(masked_line, run_dir_);
+    const std::string line = unmasked(judge::with_short_keys(masked_line), run_dir_);
     if (!columns_) return row(head + line);
     text_ += head + wrapped_text("", line, head.size(), *columns_).substr(head.size());
   }
@@ -79,7 +80,7 @@ void add_latency(const std::string& what, const judge::Quantiles& baseline,
 void add_figures(const judge::Verdict& v, VerdictLines& out) {
   out.row(formatted("faults   %" PRIu64 " scheduled, %" PRIu64 " fired, %" PRIu64 " proven, at %s",
                     v.faults_requested, v.faults_fired, v.faults_proven,
-                    counted(v.faults_by_point.size(), "point").c_str()));
+                    counted(v.strength.points_tested.size(), "point").c_str()));
   out.sentence(formatted("%ss %" PRIu64 " requested, %" PRIu64 " acknowledged, %" PRIu64
                          " %s, %" PRIu64 " rejected, %" PRIu64 " indeterminate",
                          v.labels.operation.c_str(), v.load_requested, v.load_acknowledged,
@@ -128,6 +129,15 @@ void add_waivers(const judge::Verdict& verdict, VerdictLines& out) {
   if (!waived.empty()) out.after("not shown: ", joined(waived, ", "));
 }
 
+void add_unchecked_nonces(const judge::Verdict& verdict, VerdictLines& out) {
+  for (const char* id : {"nonce-unique", "member-nonces-unique"}) {
+    const judge::Claim* claim = judge::find_claim(verdict.claims, id);
+    if (claim == nullptr || claim->waivers.empty()) continue;
+    return out.sentence("Nonce reuse, which can reveal a key, is not ruled out: " +
+                        judge::text_of(claim->waivers.front()) + ".");
+  }
+}
+
 void add_closing(const judge::Verdict& v, const std::string& run_dir, const std::string& program,
                  VerdictLines& out) {
   const std::string tool = shell_word(program);
@@ -143,9 +153,11 @@ void add_closing(const judge::Verdict& v, const std::string& run_dir, const std:
   out.row("");
   for (const std::string& line : judge::other_result_lines(v)) out.sentence(line);
   out.sentence(v.summary + ".");
-  if (!v.stories.empty() && !v.stories.front().remedy.empty())
-    out.sentence("To fix it: " + v.stories.front().remedy);
+  const std::string remedy = judge::remedy_line(v);
+  if (v.verdict == judge::VerdictKind::Pass) add_unchecked_nonces(v, out);
+  if (v.verdict == judge::VerdictKind::Fail && !remedy.empty()) out.sentence(remedy);
   out.sentence(v.headline);
+  if (v.verdict == judge::VerdictKind::Inconclusive && !remedy.empty()) out.sentence(remedy);
   out.row(judge::verdict_name(v.verdict));
 }
 
@@ -163,8 +175,10 @@ VerdictText verdict_text(const judge::Verdict& verdict, const std::string& run_d
   add_figures(verdict, details);
   // The summary may consist of the first reason.
   const bool summarised = !verdict.reasons.empty() && verdict.summary.ends_with(verdict.reasons[0]);
+  std::vector<std::string> reasons = judge::abridged_reasons(verdict);
+  std::erase(reasons, "");
   details.list(summarised ? "further reasons" : "reasons",
-               std::span(verdict.reasons).subspan(summarised ? 1 : 0));
+               std::span(reasons).subspan(summarised ? 1 : 0));
   add_timeline(verdict, details);
   add_closing(verdict, run_dir, program, closing);
   return {details.text(), closing.text()};

@@ -46,11 +46,9 @@ function limitLine({text, claim, waived_by}) {
   return `${waived_by ? `Waived by ${waived_by}` : claim ?? "Limitation"}: ${text}`;
 }
 
-function coverageLines({points_tested, points_observed, chain, limits, ...coverage}) {
+function coverageLines({chain, limits, ...coverage}) {
   const watched = coverage.watched_after_last_fault_ms;
   return [
-    `${plural(Object.keys(points_tested).length, "kill point")} tested, ` +
-        `${Object.keys(points_observed).length} observed`,
     watched !== null && `Watched for ${span(watched)} after the last fault`,
     // A signing run has no chain.
     chain?.block_interval_ms > 0 && `One block every ${span(chain.block_interval_ms)}`,

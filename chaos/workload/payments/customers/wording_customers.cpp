@@ -39,14 +39,17 @@ std::span<const judge::Wording> customer_wording() {
        "Check and debit the balance in one transaction that locks it, or with one conditional "
        "update."},
       // ---- doubts
-      {"balance-not-asked", "the run ended before it asked for the balance of {customer}"},
+      {"balance-not-asked", "the run ended before it asked for the balance of {customer}",
+       "Run the experiment again, and let it end by itself."},
       {"balance-unreadable", "the balance of {customer} could not be read: {why}",
        "Check customers.balance, and the service's log."},
       {"balance-order-open",
        "the balance of {customer} cannot be compared, because order {order} is neither paid once "
-       "nor declined"},
+       "nor declined",
+       "Find out in the log of your service why it left that order open."},
       {"balance-read-early",
-       "the balance of {customer} was read less than settles_within_s after its last order ended"},
+       "the balance of {customer} was read less than settles_within_s after its last order ended",
+       "Run the experiment again, and let it end by itself."},
       {"balance-began-unsettled", "{causes}; orders of an earlier run were still open",
        "Let those orders end and run again, or use customers.create."},
       {"balance-while-stalled", "{causes}; the machine stalled while the balance could settle",

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/judge/claim_rule.h"
+#include "chaos/judge/remedies.h"
 #include "chaos/workload/payments/judge/payment_facts.h"
 
 namespace roulette::chaos::workload::payments {
@@ -162,7 +163,7 @@ constexpr judge::Wording kAnswerWording[] = {
      "is not final, remove it from `status.paid`."},
     {"paid-after-refusal", "order {order} was paid, but its only response was a rejection",
      "If that HTTP status means that the payment already exists, remove it from `refused`."},
-    {"paid-without-request", "order {order} was paid, but no request is recorded"},
+    {"paid-without-request", "order {order} was paid, but no request is recorded", judge::kAltered},
     {"refused-after-no-answer",
      "order {order} was refused and is not paid, but an earlier request got no response and may "
      "still be paid",

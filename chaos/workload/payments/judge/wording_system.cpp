@@ -1,4 +1,5 @@
 // Templates for the findings about a payment run as a whole. Those of a claim stand beside it.
+#include "chaos/judge/remedies.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::chaos::workload::payments {
@@ -6,18 +7,20 @@ namespace roulette::chaos::workload::payments {
 std::span<const judge::Wording> system_wording() {
   static constexpr judge::Wording kTable[] = {
       // ---- orders
-      {"no-order", "no payment was requested"},
-      {"order-address-invalid", "order {order}: {detail}"},
-      {"order-recorded-twice", "order {order} is recorded twice"},
-      {"order-shares-address", "order {order} has the same address as another order: {address}"},
+      {"no-order", "no payment was requested", judge::kMoreLoad},
+      {"order-address-invalid", "order {order}: {detail}", judge::kAltered},
+      {"order-recorded-twice", "order {order} is recorded twice", judge::kAltered},
+      {"order-shares-address", "order {order} has the same address as another order: {address}",
+       judge::kAltered},
       {"order-too-small",
        "order {order} is too small to distinguish one payment from two: up to [{fee_sat}][{fee}] "
        "of its "
        "[{asked_sat} sat][{asked} {unit}] may be deducted as a fee",
        "Use larger amounts, or a smaller payment.fee_from_amount_sat."},
-      {"order-not-recorded", "a {record} names order {order}, which is not recorded"},
-      {"request-differs", "the request does not match its order"},
-      {"state-unknown", "not a valid payment state"},
+      {"order-not-recorded", "a {record} names order {order}, which is not recorded",
+       judge::kAltered},
+      {"request-differs", "the request does not match its order", judge::kAltered},
+      {"state-unknown", "not a valid payment state", judge::kAltered},
       {"too-few-confirmations", "order {order} has {depth} of {wanted} confirmations",
        "Check that blocks are being mined, or lower chain.confirmations."},
       {"orders-still-open",
@@ -41,15 +44,18 @@ std::span<const judge::Wording> system_wording() {
        "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
 
       // ---- the chain
-      {"exported-block-damaged", "block {height} is damaged: {detail}"},
-      {"exported-block-unlinked", "block {height} does not follow the one before it"},
-      {"exported-chain-short", "the blocks do not reach the tip, block {height}"},
+      {"exported-block-damaged", "block {height} is damaged: {detail}", judge::kAltered},
+      {"exported-block-unlinked", "block {height} does not follow the one before it",
+       judge::kAltered},
+      {"exported-chain-short", "the blocks do not reach the tip, block {height}", judge::kAltered},
       {"transactions-unmined",
        "{count#transaction} still waited for a block at the end, including {txid}, so a second "
        "payment cannot be ruled out",
        "Check that blocks are being mined and that the transaction's fee is high enough."},
       {"hold-missing",
-       "blocks were not held from fault {fault} until {hold_blocks_s} s after its recovery"},
+       "blocks were not held from fault {fault} until {hold_blocks_s} s after its recovery",
+       "Check in the log of the node that it answered and that nothing else mined, and run the "
+       "experiment again."},
       {"mined-during-hold",
        "the chain grew by {count#block} during a hold: another program mines on this node",
        "Stop the other miner, or set chain.hold_blocks_s to 0."},
@@ -77,7 +83,8 @@ std::span<const judge::Wording> system_wording() {
       // ---- faults
       {"no-fault-injected", "no fault was injected",
        "Add a fault under `faults` in the experiment file."},
-      {"fault-did-not-happen", "{signal} to {victim} at {point} did not happen: {causes}"},
+      {"fault-did-not-happen", "{signal} to {victim} at {point} did not happen: {causes}",
+       "Choose a point that the load reaches, or use a longer load."},
       {"reason-recorded", "{why}"},
       {"reason-not-recorded", "no reason is recorded"},
 

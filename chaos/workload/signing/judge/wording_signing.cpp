@@ -1,4 +1,5 @@
 // Templates for the findings about signatures and signers. See wording.h.
+#include "chaos/judge/remedies.h"
 #include "chaos/judge/wording.h"
 
 namespace roulette::chaos::workload::signing {
@@ -145,7 +146,8 @@ std::span<const judge::Wording> signing_wording() {
        "{turns}); "
        "the latencies include that delay",
        "Use a less busy machine or a lower `rate_per_s`."},
-      {"probe-without-evidence", "the probe (fault {fault}) proved nothing: {causes}"},
+      {"probe-without-evidence", "the probe (fault {fault}) proved nothing: {causes}",
+       judge::kMoreLoad},
       {"nothing-fresh-reached-signer",
        "no fresh digest reached a running member while there were too few of them",
        "List every member's endpoint under `urls`, so that a running member is asked, or raise the "
@@ -197,7 +199,8 @@ std::span<const judge::Wording> signing_wording() {
       {"success-unclear",
        "the objective `success_percent` was missed, but not clearly enough to fail: {causes}. The "
        "miss is small, or concerns only one recovery, the first `outage_ms` after a start or a "
-       "recovery, a stall of the machine, or a URL that may be a standby"},
+       "recovery, a stall of the machine, or a URL that may be a standby",
+       judge::kMoreLoad},
       {"success-unmeasured",
        "too few requests outside faults can be compared with the objective `success_percent`",
        "Let the load last for longer than `outage_ms` after its start or a recovery."},
@@ -361,7 +364,8 @@ std::span<const judge::Wording> signing_wording() {
        "the faults left too few members for the rest of the run, so no recovery from that was "
        "tested"},
       {"return-not-watched",
-       "no digest was requested and signed after {part} returned from fault {fault}"},
+       "no digest was requested and signed after {part} returned from fault {fault}",
+       judge::kMoreLoad},
       {"digests-unsigned", "never signed: {count} of {of#digest}"},
       {"turns-skipped",
        "the load generator skipped {turns#request} as too late; each counts as unanswered",
