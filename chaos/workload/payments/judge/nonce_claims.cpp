@@ -43,14 +43,15 @@ std::vector<NonceUse> nonce_uses(const PaymentFacts& facts) {
 }
 
 // `first`: a record of this run, or the name of an earlier one.
+template <class Place>
 judge::Finding reused_nonce(const NonceUse& use, const std::string& first_input,
-                            const judge::Argument& first) {
+                            const Place& first) {
   return {"transaction-nonce-reused",
           {{"at", use.record()},
            {"nonce", to_hex(use.signature->r)},
            {"input", use.place()},
            {"first_input", first_input},
-           {first}}};
+           {"first", first}}};
 }
 
 // Only the service's signatures count towards a pass: any other transaction may be a stranger's.
@@ -85,10 +86,9 @@ std::optional<judge::Claim> nonce_unique(const PaymentFacts& facts) {
     const NonceUse* first = first_uses.emplace(use.signature->r, &use).first->second;
     const auto before = earlier.empty() ? earlier.end() : earlier.find(to_hex(use.signature->r));
     if (first != &use) {
-      out.violations.push_back(reused_nonce(use, first->place(), {"first", first->record()}));
+      out.violations.push_back(reused_nonce(use, first->place(), first->record()));
     } else if (before != earlier.end() && before->second->s != to_hex(use.signature->s)) {
-      out.violations.push_back(
-          reused_nonce(use, before->second->input, {"first", before->second->run}));
+      out.violations.push_back(reused_nonce(use, before->second->input, before->second->run));
     }
   }
   const auto is_schnorr = [](const NonceUse& use) { return use.signature->is_schnorr; };
