@@ -58,10 +58,10 @@ class Verifier {
                                "the bundle of each run in ") +
                        kRunBundlesFolder + ": unpack it with tar, and use those"};
     check_manifest(bundle_, out_);
-    const auto rules = stated_ ? std::optional(stated_->rules) : std::nullopt;
-    const bool later_rules = rules && *rules > judge::kCurrentRules;
-    if (rules && *rules < min_rules_)
-      find("verdict.json: judged under rules " + std::to_string(*rules) +
+    const judge::RulesVersion rules = stated_ ? stated_->rules : judge::kCurrentRules;
+    const bool later_rules = rules > judge::kCurrentRules;
+    if (rules < min_rules_)
+      find("verdict.json: judged under rules " + std::to_string(rules) +
            ", and --min-rules asks for " + std::to_string(min_rules_) + " or later");
     const std::string foreign = foreign_plug_in(files_->text("environment.json"));
     const Status faults = check_faults_are_known(std::string(files_->text("experiment.yaml")));
@@ -72,7 +72,7 @@ class Verifier {
     check_signature(*files_, results, trusted_, authority_, out_);
     if (later_rules && out_.consistent())
       return Error{ErrorKind::Preflight,
-                   "not verified: its verdict names rules " + std::to_string(*rules) +
+                   "not verified: its verdict names rules " + std::to_string(rules) +
                        ", and this roulette knows rules up to " +
                        std::to_string(judge::kCurrentRules) + ": use a later one"};
     if (!faults && out_.consistent()) return faults.error();

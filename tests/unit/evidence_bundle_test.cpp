@@ -227,8 +227,8 @@ static std::string bundle_with_views(const std::string& archive, std::int64_t vi
   std::vector<ListedFile> listed;
   for (const auto& [name, content] : made.all()) listed.push_back(listed_file(name, content));
   const std::string manifest = manifest_json(run, views, listed);
-  const std::string statement =
-      statement_json(run, manifest, files.at("experiment.yaml"), test_results(judge::read_stated(judge::verdict_json(verdict)).value()));
+  const TestResults stated = test_results(judge::read_stated(judge::verdict_json(verdict)).value());
+  const std::string statement = statement_json(run, manifest, files.at("experiment.yaml"), stated);
   const OperatorKey key = key_of("operator");
   const auto signature = key.sign(as_bytes(pre_authentication(kStatementType, statement)));
   made.add(kManifestFile, manifest);
