@@ -6,17 +6,18 @@
                    [--audit-log FOLDER] [--min-rules N] [--first]
   verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]
 
-Every hash, curve, parser and invariant below is implemented in this file, from the manual's pages
-on evidence, records and invariants, so it shares no code with the tool that it checks. --first
+It checks that a bundle is authentic, and looks in its records for violations of the safety claims:
+paid once and in full, valid signature, unique nonce, one signature for a slot. `roulette verify`
+checks the rest of a verdict. This file shares no code with the tool that it checks. --first
 stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
 --audit-log reports the explored runs and key renewals of that log which the bundle leaves out.
 Large bundles need temporary space in $TMPDIR or /var/tmp.
 
 Invariant: exit 0 only when every check below was made and found nothing. Each finding is a line
 `NOT AUTHENTIC  <what and where>` and gives exit 1; what is not checked here is listed. Exit 2: the
-file cannot be read, has rules or views of a later release, or Python is older than 3.8; 64: usage;
-70: this program failed or could not print, which says nothing about the bundle. A failed run also
-has an authentic bundle: its violations are lines `VIOLATION  ...`, followed by the verdict.
+file cannot be read, has rules or views of a later release, a pass is not confirmed, or Python is
+older than 3.8; 64: usage; 70: this program failed or could not print, which says nothing about the
+bundle. A failed run also has an authentic bundle: its violations are lines `VIOLATION  ...`.
 """
 import sys
 
@@ -24,24 +25,19 @@ if sys.version_info < (3, 8):  # pow() with a negative exponent
     sys.stderr.write("verify_bundle.py needs Python 3.8 or later\n")
     sys.exit(2)
 
-import array
 import base64
-import bisect
 import codecs
 import collections
 import contextlib
-import copy
 import errno
 import fnmatch
 import functools
 import gc
 import hashlib
-import heapq
 import itertools
 import json
 import marshal
 import math
-import mmap
 import operator
 import os
 import pickle
@@ -53,84 +49,30 @@ import tempfile
 import time
 import traceback
 import zlib
-from typing import (Any, BinaryIO, Callable, Container, Deque, Dict, FrozenSet, Generic, Iterable,
-                    Iterator, List, Mapping, NamedTuple, Optional, Protocol, Sequence, Set, TextIO,
-                    Tuple, TypeVar, TypedDict, Union, cast, overload)
+from typing import (Any, BinaryIO, Callable, Dict, Generic, Iterable, Iterator, List, NamedTuple,
+                    NoReturn, Optional, Protocol, Sequence, Set, TextIO, Tuple, TypeVar, Union,
+                    cast, overload)
 
 
 # ---- verifier/hashes.py --------------------------------------------------------------------------
-# SHA-256 in its usual combinations, and RIPEMD-160, which OpenSSL 3 may not offer.
+# SHA-256 in its usual combinations.
 
-def sha256(data):
+def sha256(data: bytes) -> bytes:
     return hashlib.sha256(data).digest()
 
 
-def sha256d(data):
+def sha256d(data: bytes) -> bytes:
     return hashlib.sha256(hashlib.sha256(data).digest()).digest()
 
 
-def tagged_hash(tag, data):
+def tagged_hash(tag: str, data: bytes) -> bytes:
     prefix = sha256(tag.encode())
     return sha256(prefix + prefix + data)
 
 
-RMD_LEFT = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15,
-            7, 4, 13, 1, 10, 6, 15, 3, 12, 0, 9, 5, 2, 14, 11, 8,
-            3, 10, 14, 4, 9, 15, 8, 1, 2, 7, 0, 6, 13, 11, 5, 12,
-            1, 9, 11, 10, 0, 8, 12, 4, 13, 3, 7, 15, 14, 5, 6, 2,
-            4, 0, 5, 9, 7, 12, 2, 10, 14, 1, 3, 8, 11, 6, 15, 13]
-RMD_RIGHT = [5, 14, 7, 0, 9, 2, 11, 4, 13, 6, 15, 8, 1, 10, 3, 12,
-             6, 11, 3, 7, 0, 13, 5, 10, 14, 15, 8, 12, 4, 9, 1, 2,
-             15, 5, 1, 3, 7, 14, 6, 9, 11, 8, 12, 2, 10, 0, 4, 13,
-             8, 6, 4, 1, 3, 11, 15, 0, 5, 12, 2, 13, 9, 7, 10, 14,
-             12, 15, 10, 4, 1, 5, 8, 7, 6, 2, 13, 14, 0, 3, 9, 11]
-RMD_LEFT_TURN = [11, 14, 15, 12, 5, 8, 7, 9, 11, 13, 14, 15, 6, 7, 9, 8,
-                 7, 6, 8, 13, 11, 9, 7, 15, 7, 12, 15, 9, 11, 7, 13, 12,
-                 11, 13, 6, 7, 14, 9, 13, 15, 14, 8, 13, 6, 5, 12, 7, 5,
-                 11, 12, 14, 15, 14, 15, 9, 8, 9, 14, 5, 6, 8, 6, 5, 12,
-                 9, 15, 5, 11, 6, 8, 13, 12, 5, 12, 13, 14, 11, 8, 5, 6]
-RMD_RIGHT_TURN = [8, 9, 9, 11, 13, 15, 15, 5, 7, 7, 8, 11, 14, 14, 12, 6,
-                  9, 13, 15, 7, 12, 8, 9, 11, 7, 7, 12, 7, 6, 15, 13, 11,
-                  9, 7, 15, 11, 8, 6, 6, 14, 12, 13, 5, 14, 13, 13, 7, 5,
-                  15, 5, 8, 11, 14, 14, 6, 14, 6, 9, 12, 9, 12, 5, 15, 8,
-                  8, 5, 12, 9, 12, 5, 14, 6, 8, 13, 6, 5, 15, 13, 11, 11]
-RMD_LEFT_ADD = [0, 0x5A827999, 0x6ED9EBA1, 0x8F1BBCDC, 0xA953FD4E]
-RMD_RIGHT_ADD = [0x50A28BE6, 0x5C4DD124, 0x6D703EF3, 0x7A6D76E9, 0]
-
-
-def ripemd160(data):
-    def mix(round_, x, y, z):
-        return ((x ^ y ^ z), (x & y) | (~x & z), (x | ~y) ^ z, (x & z) | (y & ~z),
-                x ^ (y | ~z))[round_]
-
-    def lane(state, words, order, turns, adds, first):
-        a, b, c, d, e = state
-        for i in range(80):
-            round_ = i // 16
-            t = a + mix(abs(first - round_), b, c, d) + words[order[i]] + adds[round_]
-            t &= 0xFFFFFFFF
-            t = (t << turns[i] | t >> (32 - turns[i])) + e
-            a, e, d, c, b = e, d, (c << 10 | c >> 22) & 0xFFFFFFFF, b, t & 0xFFFFFFFF
-        return a, b, c, d, e
-
-    state = [0x67452301, 0xEFCDAB89, 0x98BADCFE, 0x10325476, 0xC3D2E1F0]
-    data += b"\x80" + bytes(-(len(data) + 9) % 64) + (8 * len(data)).to_bytes(8, "little")
-    for at in range(0, len(data), 64):
-        words = [int.from_bytes(data[at + 4 * i:at + 4 * i + 4], "little") for i in range(16)]
-        left = lane(state, words, RMD_LEFT, RMD_LEFT_TURN, RMD_LEFT_ADD, 0)
-        right = lane(state, words, RMD_RIGHT, RMD_RIGHT_TURN, RMD_RIGHT_ADD, 4)
-        state = [(state[(i + 1) % 5] + left[(i + 2) % 5] + right[(i + 3) % 5]) & 0xFFFFFFFF
-                 for i in range(5)]
-    return b"".join(word.to_bytes(4, "little") for word in state)
-
-
-def hash160(data):
-    return ripemd160(sha256(data))
-
-
 # ---- verifier/findings.py ------------------------------------------------------------------------
 # The exceptions that end a check, and those that a malformed record can raise.
-MOST_LISTED = 20  # of one invariant; the others are counted
+MOST_LISTED = 20  # violations of one claim
 
 
 class FirstFinding(Exception):
@@ -147,242 +89,63 @@ MISREAD = (KeyError, TypeError, ValueError, IndexError, AttributeError, Overflow
 
 # ---- verifier/record_fields.py -------------------------------------------------------------------
 # Single values of a record: reading them strictly, and encoding them.
+Record = Dict[str, Any]  # a JSON object. A wrong shape raises one of MISREAD where it is used.
 
-def no_number(word):
+
+def no_number(word: str) -> NoReturn:
     raise ValueError("%s is not a valid JSON number" % word)
 
 
-def finite(word):
+def finite(word: str) -> float:
     number = float(word)
     return number if math.isfinite(number) else no_number(word)
 
 
-GETS = {"poll", "resolve"}
-
-
-def integer(record, name):
+def integer(record: Record, name: str) -> int:
     value = record[name]
     if type(value) is not int:
         raise ValueError("%s is not an integer" % name)
     return value
 
 
-def text(record, name):
+def text(record: Record, name: str) -> str:
     value = record[name]
     if not isinstance(value, str):
         raise ValueError("%s is not a string" % name)
     return value
 
 
-def canonical(*parts):
+def canonical(*parts: bytes) -> bytes:
     """Byte strings as the project's canonical encoding has them: each behind its length."""
     return b"".join(len(part).to_bytes(4, "big") + part for part in parts)
 
 
-def is_whole(number):
+def is_whole(number: object) -> bool:
     return type(number) is int and number >= 0
-
-
-# ---- verifier/record_types.py --------------------------------------------------------------------
-# The shapes of the records in docs/reference/records.md, as far as the typed modules read them.
-#
-# They are for the type checker, and validate nothing. A record of another shape raises one of
-# MISREAD where it is used, which becomes a finding.
-# A JSON object that is still to be validated, or whose keys depend on its kind.
-Record = Dict[str, Any]
-Span = Tuple[float, float]  # from and until, in microseconds
-
-
-class Proof(TypedDict, total=False):
-    send_result: Optional[int]
-    sent_us: int
-    reaped_us: Optional[int]
-    exit_code: Optional[int]
-    wtermsig: Optional[int]
-    token_calls: int
-    token_back_us: int
-    stopped: bool
-    continued: bool
-    writes_seen: Optional[int]
-    syncs_seen: Optional[int]
-    dropped: Optional[Record]
-    doubt: Optional[str]
-    seen: Record  # by the kind of fault
-
-
-class Fault(TypedDict, total=False):
-    """A line of faults.ndjson. Only a fault that fired has a proof."""
-    where: str
-    fault_id: int
-    rule: int
-    role: str
-    point: str
-    victim: str
-    signal: str
-    recover: str
-    probe: str
-    parameters: Dict[str, int]
-    fired: bool
-    proven: bool
-    proof: Proof
-    hit: Record
-    sender: str
-    sender_relation: str
-    restarted_us: Optional[int]
-    ready_us: Optional[int]
-    stays_away: bool
-
-
-class MessageTerms(TypedDict, total=False):
-    hash: str
-    slot_after_hex: str  # this and the following only where the file has them
-    slot_encoding: str
-    cosigner_keys: List[str]
-
-
-class SigningTerms(TypedDict, total=False):
-    scheme: str
-    protocol: str
-    public_key: str
-    members: List[str]
-    threshold: int
-    outage_ms: int
-    p99_ms: Optional[float]
-    conflicting_slots: bool
-    form: Dict[str, int]  # this and the following only where the file has them
-    success_percent: int
-    member_error: str
-    least_commitments: int
-    real_messages: MessageTerms
-
-
-class SequenceTerms(TypedDict):
-    optional: bool
-    during_recovery: List[int]
-    survey: bool  # only if true
-
-
-class Terms(TypedDict, total=False):
-    """`terms` in environment.json: what the experiment demands of a user's own system."""
-    returns_within_us: Dict[str, int]
-    proven_ready: List[str]
-    part_kinds: Dict[str, str]
-    other_instance: bool
-    sequence: SequenceTerms
-    maintenance: Record  # only with `procedures` or an `upgrade`
-    # Payments:
-    accepted: List[int]
-    refused: List[int]
-    status: bool
-    confirmations: int
-    fee_from_amount_sat: int
-    paid_within_us: int
-    hold_blocks_s: int
-    success_percent: int
-    max_fee_sat: int
-    wallet: str
-    chain_driver: Dict[str, str]  # its amounts: fee_from_amount, and perhaps max_fee
-    customers: Record  # their fees, and settles_within_us
-    # Signing:
-    signing: SigningTerms
-    endpoint_members: Dict[str, List[str]]
-    tap_members: Dict[str, str]
-    replicated: List[str]
-    started_by_run: List[str]
-
-
-class StatedInvariant(TypedDict, total=False):
-    id: str
-    status: str
-    checked: int
-    violations: List[str]
-
-
-class StatedFinding(TypedDict, total=False):
-    kind: str
-    code: str
-    invariant: str
-    arguments: Record  # by the code
-    causes: List[Any]  # findings again
-
-
-class StatedFaults(TypedDict):
-    requested: int
-    fired: int
-    proven: int
-    by_point: Dict[str, int]
-
-
-class StatedCoverage(TypedDict):
-    points_tested: Dict[str, int]
-    limits: List[StatedFinding]
-
-
-class StatedClaim(TypedDict, total=False):
-    id: str
-    state: str
-    waived_by: str
-    checked: int
-    findings: List[StatedFinding]
-
-
-class Results(TypedDict):
-    """What the operator's statement says of any kind of bundle."""
-    verdict: str
-    invariants: List[StatedInvariant]
-
-
-class Verdict(Results, total=False):
-    """verdict.json"""
-    rules: int
-    wording: int
-    seed: int
-    schedule_hash: str
-    reasons: List[str]
-    findings: List[StatedFinding]
-    claims: List[StatedClaim]
-    strength: Record
-    violation_counts: Dict[str, int]
-    coverage: StatedCoverage
-    faults: StatedFaults
-    load: Dict[str, int]
-    latency_ms: Dict[str, Dict[str, Dict[str, float]]]  # by operation, phase and quantile
-    latency_histogram_us: Dict[str, List[Tuple[int, int]]]  # by phase
 
 
 # ---- verifier/formats.py -------------------------------------------------------------------------
 # The versions of rules and views that this file knows, and the files that mark a kind of bundle.
 # docs/audit/evidence.md lists what each version changed. A verdict.json of the first names none.
-FIRST_RULES, NONCE_RULES, CLAIM_RULES, CURRENT_RULES = 1, 3, 4, 5
-OLDEST_WORDING = {1: 1, 2: 2, 3: 2, 4: 6, 5: 7}  # by the version of the rules
-RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rules that may judge it
-VIEWS_NUMBER = 7  # those are the names of this number and of all before it
-SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
-                 "unanswered"}
-SINCE_CLAIM_RULES = {"claims", "strength"}
-SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
+FIRST_RULES, CURRENT_RULES = 1, 5
+VIEWS_NUMBER = 7  # of the views and the wording that belong to these rules
+VERDICTS = ("pass", "fail", "inconclusive")
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
 
 # ---- verifier/scratch.py -------------------------------------------------------------------------
-# Collections that move to disk as they grow.
+# A dict that moves to disk as it grows, so that memory stays bounded, and temporary files.
 #
-# They store copies: a changed item must be stored again. Small ones never touch the disk.
-PAGE_BYTES = 16 << 10  # that a Spool keeps in memory
-TABLE_BYTES = 256 << 10  # that a Table keeps in memory
-SORT_BYTES = 4 << 20  # that are sorted at a time
-MERGE_WAYS = 32  # sorted runs of equal size that become one
+# It stores copies: a changed item must be stored again. A small one never touches the disk.
+TABLE_BYTES = 2 << 20  # that a Table keeps in memory
 ITEM_BYTES = 64  # what an item counts beyond its encoding
 BATCH_ROWS = 32  # of a Table that are read together
 FILTER_BITS = 1 << 22
 DATABASE_CACHE_KIB = 16 << 10
 ABSENT: Any = object()  # in place of a value of any type
-first_of = operator.itemgetter(0)
-T = TypeVar("T")
 K = TypeVar("K")
 V = TypeVar("V")
-Method = TypeVar("Method", bound=Callable[..., object])
 
 
 class ScratchError(Exception):
@@ -441,8 +204,14 @@ def thaw(data: bytes) -> Any:
     return pickle.loads(data) if data[0] == 0x80 else marshal.loads(data)
 
 
-class Stored:
+class Table(Generic[K, V]):
+    """A dict in the order of insertion, or a set. Keys are compared in full, not by their hash."""
     scratch, table, length, held_bytes = Scratch(), "", 0, 0
+
+    def __init__(self) -> None:
+        self.recent: Dict[K, Tuple[int, V]] = {}  # key -> place, value
+        self.unwritten: Dict[int, Tuple[int, int, bytes]] = {}  # by place
+        self.reads: Dict[int, int] = {}  # recent reads of single rows, by batch
 
     def __len__(self) -> int:
         return self.length
@@ -450,128 +219,6 @@ class Stored:
     def __del__(self) -> None:
         if self.table:
             self.scratch.unused.append(self.table)
-
-
-class Spool(Stored, Generic[T]):
-    """A list. A slice of it is an iterator."""
-
-    def __init__(self, items: Iterable[T] = ()) -> None:
-        self.starts = array.array("q", [0])  # the index of each page's first item
-        self.last_page: List[bytes] = []
-        self.recent: Dict[int, List[bytes]] = {}
-        self.extend(items)
-
-    def extend(self, items: Iterable[T]) -> "Spool[T]":
-        for item in items:
-            self.append(item)
-        return self
-
-    __iadd__ = extend
-
-    def append(self, item: T) -> None:
-        self.append_frozen(freeze(item))
-
-    def append_frozen(self, data: bytes) -> None:
-        if self.held_bytes > PAGE_BYTES and self.last_page:
-            self.table = self.table or self.scratch.new_table()
-            self.scratch.write(self.table, [(len(self.starts) - 1, 0, freeze(self.last_page))])
-            self.starts.append(self.length)
-            self.last_page, self.held_bytes = [], 0
-        self.last_page.append(data)
-        self.held_bytes += len(data) + ITEM_BYTES
-        self.length += 1
-
-    def drop_last(self) -> None:
-        if not self.last_page:
-            self.last_page, self.recent = self.page(len(self.starts) - 2), {}
-            self.held_bytes = sum(len(data) + ITEM_BYTES for data in self.last_page)
-            self.starts.pop()
-        self.held_bytes -= len(self.last_page.pop()) + ITEM_BYTES
-        self.length -= 1
-
-    def page(self, number: int) -> List[bytes]:
-        if number == len(self.starts) - 1:
-            return self.last_page
-        if number not in self.recent:
-            if len(self.recent) > 1:
-                del self.recent[next(iter(self.recent))]
-            self.recent[number] = thaw(self.scratch.query(
-                "SELECT data FROM %s WHERE place = ?" % self.table, number)[0][0])
-        return self.recent[number]
-
-    def part(self, start: int, stop: int) -> Iterator[T]:
-        while start < stop:
-            number = bisect.bisect_right(self.starts, start) - 1
-            items = self.page(number)[start - self.starts[number]:stop - self.starts[number]]
-            yield from map(thaw, items)
-            start += len(items)
-
-    def __iter__(self) -> Iterator[T]:
-        return self.part(0, self.length)
-
-    @overload
-    def __getitem__(self, index: int) -> T: ...
-    @overload
-    def __getitem__(self, index: slice) -> Iterator[T]: ...
-
-    def __getitem__(self, index: Any) -> Any:
-        index = range(self.length)[index]
-        if isinstance(index, range):
-            return self.part(index.start, index.stop)
-        number = bisect.bisect_right(self.starts, index) - 1
-        return thaw(self.page(number)[index - self.starts[number]])
-
-
-class Sorted(Spool[T]):
-    """What sorted() returns, by an external merge sort, with searches by key."""
-
-    def __init__(self, items: Iterable[T], key: Callable[[T], Any] = lambda one: one) -> None:
-        super().__init__()
-        self.keys: Spool[Any] = Spool()
-        runs: List[Spool[Tuple[Any, bytes]]] = []
-        levels: List[int] = []
-        run, size = [], 0
-        for item in items:
-            run.append((key(item), freeze(item)))
-            size += len(run[-1][1]) + 2 * ITEM_BYTES
-            if size > SORT_BYTES:
-                runs.append(Spool(sorted(run, key=first_of)))
-                run, size, levels = [], 0, levels + [0]
-                while levels.count(levels[-1]) == MERGE_WAYS:
-                    runs[-MERGE_WAYS:] = [Spool(heapq.merge(*runs[-MERGE_WAYS:], key=first_of))]
-                    levels[-MERGE_WAYS:] = [levels[-1] + 1]
-        for value, data in heapq.merge(*runs, sorted(run, key=first_of), key=first_of):
-            self.keys.append(value)
-            self.append_frozen(data)
-        self.marks = [self.keys[start] for start in self.keys.starts[1:]]
-
-    def count_below(self, value: float, search: Callable[..., int] = bisect.bisect_left) -> int:
-        page, starts = search(self.marks, value), self.keys.starts
-        return search(self.keys, value, starts[page], starts[page] + len(self.keys.page(page)))
-
-    def count_up_to(self, value: float) -> int:
-        return self.count_below(value, bisect.bisect_right)
-
-    def count_between(self, least: float, most: float) -> int:
-        return max(0, self.count_up_to(most) - self.count_below(least))
-
-    def between(self, least: float, most: float) -> Iterator[T]:
-        return self.part(self.count_below(least), self.count_up_to(most))
-
-
-class Table(Stored, Generic[K, V]):
-    """A dict in the order of insertion, or a set. Keys are compared in full, not by their hash."""
-
-    def __init__(self, items: Iterable[Tuple[K, V]] = ()) -> None:
-        self.recent: Dict[K, Tuple[int, V]] = {}  # key -> place, value
-        self.unwritten: Dict[int, Tuple[int, int, bytes]] = {}  # by place
-        self.reads: Dict[int, int] = {}  # recent reads of single rows, by batch
-        for key, value in items:
-            self[key] = value
-
-    @classmethod
-    def of(cls, keys: Iterable[K]) -> "Table[K, V]":
-        return cls(cast("Iterable[Tuple[K, V]]", ((key, None) for key in keys)))
 
     def flush(self) -> None:
         if not self.table:
@@ -671,57 +318,7 @@ class Table(Stored, Generic[K, V]):
         return map(operator.itemgetter(1), self.items())
 
     def __iter__(self) -> Iterator[K]:
-        return map(first_of, self.items())
-
-
-class Groups(Generic[K, V]):
-    """The values of each key, in their order. An unknown key has none."""
-
-    def __init__(self, items: Iterable[Tuple[K, V]]) -> None:
-        self.firsts: Table[K, Tuple[int, Any]] = Table()  # the count, and the first value if any
-        self.others: Table[Tuple[K, int], V] = Table()
-        for key, value in items:
-            count, first = self.firsts.get(key, (0, value))
-            self.firsts[key] = (count + 1, first)
-            if count:
-                self.others[key, count] = value
-
-    def group(self, key: K, count: int, first: V) -> List[V]:
-        return [self.others[key, i] if i else first for i in range(count)]
-
-    def __getitem__(self, key: K) -> List[V]:
-        return self.group(key, *self.firsts.get(key, (0, None)))
-
-    def items(self) -> Iterator[Tuple[K, List[V]]]:
-        return ((key, self.group(key, *found)) for key, found in self.firsts.items())
-
-
-def as_key(value: object) -> object:
-    """Any JSON value as the key of an index. Compare what the index returns with the value."""
-    return None if isinstance(value, (list, dict)) else value
-
-
-def remembered(method: Method) -> Method:
-    """Calls a method once for each object and arguments. The results end with the object."""
-    def recall(self: object, *arguments: object) -> object:
-        results = vars(self).setdefault("results", {})
-        if (method, arguments) not in results:
-            results[method, arguments] = method(self, *arguments)
-        return results[method, arguments]
-    return cast(Method, recall)
-
-
-def latest_end(spans: Iterable[Span]) -> Callable[[float], float]:
-    """A function of a time: the latest end of the spans that have started by then."""
-    ordered = Sorted(spans, first_of)
-    ends = Spool(itertools.accumulate((end for _, end in ordered), max, initial=-math.inf))
-    return lambda at: ends[ordered.count_up_to(at)]
-
-
-def earliest_end(spans: Iterable[Span]) -> Callable[[float], float]:
-    """A function of a time: the earliest end of the spans that start then or later."""
-    mirrored = latest_end((-start, -end) for start, end in spans)
-    return lambda at: -mirrored(-at)
+        return map(operator.itemgetter(0), self.items())
 
 
 def scratch_file(parts: Iterable[bytes]) -> BinaryIO:
@@ -800,7 +397,7 @@ class Series:
 
     def __init__(self) -> None:
         self.orders = OrderBook()
-        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
+        self.first_signed: Table[object, Tuple[str, bytes]] = Table()  # the run, and the digest
 
     def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
         for where, used, digest in inner.signed:
@@ -815,22 +412,11 @@ class Report:
         self.findings: List[str] = []
         self.violations: List[str] = []
         self.unchecked: List[str] = []
-        self.counts: Dict[str, int] = collections.OrderedDict()
+        self.counts: Dict[str, int] = {}
         self.other_views: Optional[int] = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names
-        self.older_wording = False
-        # (result, why) under today's rules, where that is another
-        self.today: Optional[Tuple[str, List[str]]] = None
-        self.changed_today: List[str] = []  # the same of the runs in it, by name
         self.kind_of_rules = "money"  # that the last line counts violations of
-        self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
-        # Of an own system's `faults`, by index: each fault is proven.
-        self.proven_rules: Set[int] = set()
-        # The states of claims other than invariants, as a workload's module derived them.
-        self.claims: Dict[str, str] = {}
-        self.waived: List[str] = []  # the verdict's claims, with their keys
-        self.strength = ""  # of a pass, in words
         self.audit_log: List[Record] = []  # the entries of --audit-log
         self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
@@ -838,7 +424,7 @@ class Report:
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
         self.payments: Optional[RunPayments] = None  # of a run on a payout service
         # Of a run on a signer: where, a nonce or a slot with its key, and the digest that had it.
-        self.signed: Iterable[Tuple[str, object, str]] = ()
+        self.signed: Iterable[Tuple[str, object, bytes]] = ()
         # Of the runs that it includes, by their copy of the system; 0 is the original.
         self.series: Dict[int, Series] = collections.defaultdict(Series)
 
@@ -860,7 +446,6 @@ class Report:
         if not found or verdict == "fail":
             return False
         self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
-        inner.today = ("fail", found)
         return True
 
     def include(self, name: str, inner: "Report") -> None:
@@ -873,68 +458,14 @@ class Report:
         self.other_views = self.other_views or inner.other_views
         self.kind_of_rules = inner.kind_of_rules
         self.rules = min(self.rules, inner.rules)
-        if inner.today:
-            self.changed_today += ["%s: %s" % (name, inner.today[0])]
-
-
-# ---- verifier/signature_batch.py -----------------------------------------------------------------
-# Verifies many signatures on two cores.
-WINDOW = 6  # bits; a table of 43 * 63 points makes one product 43 additions and no doubling
-WIDE_WINDOW = 9  # 29 additions, for a table of five times the size
-MANY_SIGNATURES = 2000  # from here on, the larger tables and a second process save time
-PENDING, VALID, INVALID = range(3)
-
-
-class SignatureBatch:
-    """Calls `verifies(*item, window)` for each item. Within `with`, a child process works forwards
-    from the first item. results() works backwards until the two meet, so it is complete even if
-    the child fails or never starts."""
-
-    def __init__(self, verifies: Callable[..., bool], items: Spool[Any]) -> None:
-        self.verifies, self.items, self.child = verifies, items, 0
-        self.window = WIDE_WINDOW if len(items) >= MANY_SIGNATURES else WINDOW
-        self.states = mmap.mmap(-1, len(items) + 1)  # shared; the last byte stops the child
-
-    def __enter__(self) -> "SignatureBatch":
-        if len(self.items) >= MANY_SIGNATURES and hasattr(os, "fork"):
-            with scratch_file(map(pickle.dumps, self.items)) as file:  # SQLite cannot cross a fork
-                self.start_child(file)
-        return self
-
-    def start_child(self, file: BinaryIO) -> None:
-        parent = os.getpid()
-        try:
-            self.child = os.fork()
-        except OSError:
-            return
-        if self.child:
-            return
-        try:
-            for i in range(len(self.items)):
-                if self.states[i] != PENDING or self.states[-1] or os.getppid() != parent:
-                    break
-                self.settle(i, pickle.load(file))
-        finally:
-            os._exit(0)
-
-    def __exit__(self, *_: object) -> None:
-        self.states[-1] = 1
-        if self.child:
-            with contextlib.suppress(ChildProcessError):  # if SIGCHLD is ignored
-                os.waitpid(self.child, 0)
-
-    def settle(self, i: int, item: Iterable[object]) -> None:
-        self.states[i] = VALID if self.verifies(*item, self.window) else INVALID
-
-    def results(self) -> Iterator[bool]:
-        for i in reversed(range(len(self.items))):
-            if self.states[i] == PENDING:
-                self.settle(i, self.items[i])
-        return (self.states[i] == VALID for i in range(len(self.items)))
+        self.unconfirmed += ["%s (%s)" % (line, name) for line in inner.unconfirmed]
 
 
 # ---- verifier/curves.py --------------------------------------------------------------------------
 # The points of secp256k1 and P-256.
+WINDOW = 6  # bits; a table of 43 * 63 points makes one product 43 additions and no doubling
+WIDE_WINDOW = 9  # 29 additions, for a table of five times the size
+LONG_HISTORY_BYTES = 2 << 20  # from here on, the larger tables save time
 P = 2**256 - 2**32 - 977
 N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
@@ -958,6 +489,10 @@ P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
               (0x6B17D1F2E12C4247F8BCE6E563A440F277037D812DEB33A0F4A13945D898C296,
                0x4FE342E2FE1A7F9B8EE7EB4A7C0F9E162BCE33576B315ECECBB6406837BF51F5),
               0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551)
+
+
+def window_for(history_bytes: int) -> int:
+    return WIDE_WINDOW if history_bytes >= LONG_HISTORY_BYTES else WINDOW
 
 
 def jacobian_double(point: Jacobian, curve: Domain) -> Jacobian:
@@ -1057,13 +592,14 @@ def decompress(key: bytes, curve: Domain = SECP256K1) -> Affine:
 
 # ---- verifier/ed25519_points.py ------------------------------------------------------------------
 # The points of Ed25519: encoding and addition (RFC 8032, 5.1).
+EdPoint = Tuple[int, int, int, int]  # extended coordinates
 ED_P = 2**255 - 19
 ED_L = 2**252 + 27742317777372353535851937790883648493
 ED_D = -121665 * pow(121666, -1, ED_P) % ED_P
 ED_ROOT_OF_MINUS_1 = pow(2, (ED_P - 1) // 4, ED_P)
 
 
-def ed_decode(text):
+def ed_decode(text: bytes) -> Optional[EdPoint]:
     """A point as extended coordinates (X, Y, Z, T); None for what encodes none."""
     y = int.from_bytes(text, "little")
     sign, y = y >> 255, y & (2**255 - 1)
@@ -1082,14 +618,14 @@ def ed_decode(text):
     return (x, y, 1, x * y % ED_P)
 
 
-def ed_encode(point):
+def ed_encode(point: EdPoint) -> bytes:
     x, y, z, _ = point
     inverse = pow(z, -1, ED_P)
     x, y = x * inverse % ED_P, y * inverse % ED_P
     return (y | (x & 1) << 255).to_bytes(32, "little")
 
 
-def ed_add(p, q):
+def ed_add(p: EdPoint, q: EdPoint) -> EdPoint:
     a = (p[1] - p[0]) * (q[1] - q[0]) % ED_P
     b = (p[1] + p[0]) * (q[1] + q[0]) % ED_P
     c = 2 * p[3] * q[3] * ED_D % ED_P
@@ -1103,8 +639,6 @@ ED_BASE = (4 * pow(5, -1, ED_P) % ED_P).to_bytes(32, "little")
 
 # ---- verifier/ed25519.py -------------------------------------------------------------------------
 # Verifies Ed25519 signatures (RFC 8032, 5.1.7).
-EdPoint = Tuple[int, int, int, int]  # extended coordinates
-
 
 @functools.lru_cache(maxsize=8)
 def ed_multiples(key: bytes, window: int) -> List[List[Tuple[int, int, int]]]:
@@ -1166,14 +700,14 @@ def ed25519_verify(key: bytes, message: bytes, signature: bytes, window: int = W
 class Curve:
     """Verification under a key."""
 
-    def __init__(self, point, curve=SECP256K1):
+    def __init__(self, point: Affine, curve: Domain = SECP256K1) -> None:
         self.point, self.curve = point, curve
 
-    def sum(self, of_base, of_key, window=WINDOW):
+    def sum(self, of_base: int, of_key: int, window: int = WINDOW) -> Optional[Jacobian]:
         return multiples_of(self.point, self.curve, window).add_times(
             of_key, multiples_of(self.curve.g, self.curve, window).add_times(of_base, None))
 
-    def bip340(self, message, signature, window=WINDOW):
+    def bip340(self, message: bytes, signature: bytes, window: int = WINDOW) -> bool:
         """The key is the x of the point, whose y is even."""
         if len(signature) != 64:
             return False
@@ -1188,11 +722,11 @@ class Curve:
         (x, y), = to_affine([found])
         return x == r and y % 2 == 0
 
-    def ecdsa(self, digest, der, window=WINDOW):
+    def ecdsa(self, digest: bytes, der: bytes, window: int = WINDOW) -> bool:
         """Strict DER (BIP 66), low S (BIP 146)."""
         numbers = der_numbers(der)
         return numbers is not None and numbers[1] <= N // 2 and \
-            self.ecdsa_numbers(digest, *numbers, window)
+            self.ecdsa_numbers(digest, numbers[0], numbers[1], window)
 
     def ecdsa_numbers(self, digest: bytes, r: int, s: int, window: int = WINDOW) -> bool:
         n = self.curve.n
@@ -1207,7 +741,7 @@ class Curve:
         return x % n == r
 
 
-def der_numbers(der):
+def der_numbers(der: bytes) -> Optional[List[int]]:
     if len(der) < 8 or len(der) > 72 or der[0] != 0x30 or der[1] != len(der) - 2:
         return None
     out, at = [], 2
@@ -1225,32 +759,28 @@ def der_numbers(der):
     return out if at == len(der) else None
 
 
-def taproot_output(threshold_key):
+def taproot_output(threshold_key: bytes) -> bytes:
     """BIP 86: the key-path output of an x-only key without scripts."""
     inner = threshold_key[1:]
     point, tweak = lift_x(int.from_bytes(inner, "big")), tagged_hash("TapTweak", inner)
     if point is None or int.from_bytes(tweak, "big") >= N:
         raise ValueError("no taproot key")
     out = Curve(point).sum(int.from_bytes(tweak, "big"), 1)
-    (x, _), = to_affine([out])
+    (x, _), = to_affine([cast(Jacobian, out)])
     return x.to_bytes(32, "big")
-
-
-# ---- verifier/bech32.py --------------------------------------------------------------------------
-# The checksum table of Bech32 (BIP 173).
-BECH32_GENERATORS = (0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)
-BECH32_STEPS = [functools.reduce(operator.xor, (one * (top >> i & 1) for i, one in
-                                                enumerate(BECH32_GENERATORS))) for top in range(32)]
 
 
 # ---- verifier/bitcoin.py -------------------------------------------------------------------------
 # Bitcoin addresses, transactions and blocks.
 REGTEST_GENESIS = "0f9188f13cb7b2c71f2a335e3a4fc328bf5beb436012afca590b1a11466e2206"
 BECH32 = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
+BECH32_GENERATORS = (0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)
+BECH32_STEPS = [functools.reduce(operator.xor, (one * (top >> i & 1) for i, one in
+                                                enumerate(BECH32_GENERATORS))) for top in range(32)]
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 
-def script_of_address(address):
+def script_of_address(address: str) -> bytes:
     """Regtest's: bcrt1 (BIP 173, BIP 350), or base58 with versions 111 and 196."""
     if address.startswith("bcrt1"):
         return segwit_script(address)
@@ -1267,7 +797,7 @@ def script_of_address(address):
     raise ValueError("address " + address)
 
 
-def segwit_script(address):
+def segwit_script(address: str) -> bytes:
     hrp, data = "bcrt", [BECH32.index(character) for character in address[5:]]
     check = 1
     for value in [ord(c) >> 5 for c in hrp] + [0] + [ord(c) & 31 for c in hrp] + data:
@@ -1287,20 +817,20 @@ def segwit_script(address):
 
 
 class Reader:
-    def __init__(self, data):
+    def __init__(self, data: bytes) -> None:
         self.data, self.at = data, 0
 
-    def take(self, size):
+    def take(self, size: int) -> bytes:
         start = self.at
         end = self.at = start + size
         if end > len(self.data):
             raise ValueError("the data is truncated")
         return self.data[start:end]
 
-    def number(self, size):
+    def number(self, size: int) -> int:
         return int.from_bytes(self.take(size), "little")
 
-    def compact(self):
+    def compact(self) -> int:
         first = self.take(1)[0]
         if first < 253:
             return first
@@ -1310,11 +840,11 @@ class Reader:
             raise ValueError("a length is not minimally encoded")
         return value
 
-    def counted(self):
+    def counted(self) -> bytes:
         return self.take(self.compact())
 
 
-def compact(value):
+def compact(value: int) -> bytes:
     if value < 253:
         return bytes([value])
     for mark, size in ((253, 2), (254, 4), (255, 8)):
@@ -1326,7 +856,7 @@ def compact(value):
 class Transaction:
     """Inputs are (outpoint text, 36 bytes, script, sequence); outputs (amount, script)."""
 
-    def __init__(self, reader):
+    def __init__(self, reader: Reader) -> None:
         start = reader.at
         self.version = reader.take(4)
         count = reader.compact()
@@ -1335,10 +865,10 @@ class Transaction:
             if reader.number(1) != 1:
                 raise ValueError("unknown transaction flag")
             count = reader.compact()
-        body = reader.at - len(compact(count))
+        inputs_at = reader.at - len(compact(count))
         self.inputs = [self.read_input(reader) for _ in range(count)]
         self.outputs = [(reader.number(8), reader.counted()) for _ in range(reader.compact())]
-        body = reader.data[body:reader.at]
+        body = reader.data[inputs_at:reader.at]
         self.witness = [[reader.counted() for _ in range(reader.compact())]
                         for _ in range(count)] if witness else [[] for _ in range(count)]
         if witness and not any(self.witness):
@@ -1350,16 +880,16 @@ class Transaction:
         self.txid = self.hash[::-1].hex()
 
     @staticmethod
-    def read_input(reader):
+    def read_input(reader: Reader) -> Tuple[str, bytes, bytes, bytes]:
         raw = reader.take(36)
         outpoint = "%s:%d" % (raw[31::-1].hex(), int.from_bytes(raw[32:], "little"))
         return outpoint, raw, reader.counted(), reader.take(4)
 
-    def outputs_hash(self, hash_):
+    def outputs_hash(self, hash_: Callable[[bytes], bytes]) -> bytes:
         return hash_(b"".join(amount.to_bytes(8, "little") + compact(len(script)) + script
                               for amount, script in self.outputs))
 
-    def taproot_sighashes(self, prevouts):
+    def taproot_sighashes(self, prevouts: List[Tuple[int, bytes]]) -> List[bytes]:
         """BIP 341, key path, SIGHASH_DEFAULT, no annex; one a input."""
         common = b"\0\0" + self.version + self.lock_time
         common += sha256(b"".join(raw for _, raw, _, _ in self.inputs))
@@ -1370,7 +900,7 @@ class Transaction:
         return [tagged_hash("TapSighash", common + i.to_bytes(4, "little"))
                 for i in range(len(self.inputs))]
 
-    def segwit_sighashes(self, prevouts):
+    def segwit_sighashes(self, prevouts: List[Tuple[int, bytes]]) -> List[bytes]:
         """BIP 143, P2WPKH, SIGHASH_ALL."""
         start = self.version + sha256d(b"".join(raw for _, raw, _, _ in self.inputs))
         start += sha256d(b"".join(sequence for _, _, _, sequence in self.inputs))
@@ -1380,7 +910,7 @@ class Transaction:
                 for (_, raw, _, sequence), (amount, script) in zip(self.inputs, prevouts)]
 
 
-def parse_transaction(text):
+def parse_transaction(text: str) -> Transaction:
     reader = Reader(bytes.fromhex(text))
     transaction = Transaction(reader)
     if reader.at != len(reader.data):
@@ -1388,7 +918,7 @@ def parse_transaction(text):
     return transaction
 
 
-def bitcoin_merkle(hashes):
+def bitcoin_merkle(hashes: List[bytes]) -> bytes:
     while len(hashes) > 1:
         if len(hashes) % 2:
             hashes = hashes + hashes[-1:]
@@ -1398,7 +928,7 @@ def bitcoin_merkle(hashes):
 
 
 class Block:
-    def __init__(self, data):
+    def __init__(self, data: bytes) -> None:
         reader = Reader(data)
         header = reader.take(80)
         self.hash = sha256d(header)[::-1].hex()
@@ -1411,7 +941,7 @@ class Block:
         if reader.at != len(data) or not self.transactions:
             raise ValueError("the block is empty or has extra bytes")
 
-    def defect(self):
+    def defect(self) -> str:
         txids = [tx.hash for tx in self.transactions]
         if len(set(txids)) != len(txids):
             return "holds a transaction twice"
@@ -1421,7 +951,7 @@ class Block:
             return "has a hash above its target"
         return self.witness_defect()
 
-    def witness_defect(self):
+    def witness_defect(self) -> str:
         """BIP 141: the coinbase commits to the witnesses, which no txid does."""
         if not any(any(tx.witness) for tx in self.transactions):
             return ""
@@ -1432,25 +962,6 @@ class Block:
         if not marked or len(reserved) != 1 or sha256d(root + reserved[0]) != marked[-1]:
             return "has witnesses that its coinbase does not commit to"
         return ""
-
-
-# ---- verifier/json_spelling.py -------------------------------------------------------------------
-# How the tool writes numbers in JSON, and a decoder that refuses any others.
-DECODER = json.JSONDecoder(parse_constant=no_number, parse_float=finite)
-FRACTION = re.compile(rb"(?m)(?<= )-?(\d+(?:\.\d*[1-9])?)(?:e[-+]\d\d+)?(?=,?$)")
-
-
-def with_shortest_fractions(written: bytes) -> bytes:
-    """Indented JSON of the tool, with its fractions as Python writes them.
-
-    The tool writes at most 17 digits that read back as the same number, but not always the fewest.
-    """
-    def shortest(found: "re.Match[bytes]") -> bytes:
-        is_integer = found[0].lstrip(b"-").isdigit()
-        if is_integer or len(found[1].replace(b".", b"").lstrip(b"0")) > 17:
-            return found[0]
-        return repr(float(found[0])).encode()
-    return FRACTION.sub(shortest, written)
 
 
 # ---- verifier/archive_limits.py ------------------------------------------------------------------
@@ -1483,6 +994,7 @@ def is_compressed(file: Readable) -> bool:
 
 # ---- verifier/archive.py -------------------------------------------------------------------------
 # Reads the files of a bundle from a canonical ustar archive, and refuses any other archive.
+DECODER = json.JSONDecoder(parse_constant=no_number, parse_float=finite)
 BLOCK = 512
 MOST_LINE = 1 << 28
 CUT_SHORT = " (cut short? copy the file again)"
@@ -1497,12 +1009,12 @@ DROPPINGS = (".ds_store", "._*", "thumbs.db", "ehthumbs.db", "desktop.ini", ".di
 NAME = re.compile(r"[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*\Z")
 
 
-def is_dropping(name):
+def is_dropping(name: str) -> bool:
     last = name.rpartition("/")[2].lower()
     return any(fnmatch.fnmatchcase(last, pattern) for pattern in DROPPINGS)
 
 
-def no_archive(file):
+def no_archive(file: BinaryIO) -> str:
     """Why there is nothing to verify yet, and what to do; empty where there is."""
     facts = os.fstat(file.fileno())
     if not stat.S_ISREG(facts.st_mode):
@@ -1518,7 +1030,7 @@ def no_archive(file):
     return ""
 
 
-def header_of(name, size, link=""):
+def header_of(name: str, size: int, link: str = "") -> bytes:
     fields = name.encode().ljust(100, b"\0") + b"0000644\0" + 2 * b"0000000\0"
     fields += b"%011o\0" % size + b"00000000000\0"
     rest = (b"1" + link.encode() if link else b"0").ljust(101, b"\0") + b"ustar\x0000"
@@ -1529,14 +1041,18 @@ def header_of(name, size, link=""):
 class Archive:
     """The files of a canonical ustar by their place; contents are read as they are asked for."""
 
-    def __init__(self, file, report, allowance=math.inf):
+    def __init__(self, file: Readable, report: Report, allowance: float = math.inf) -> None:
         self.file, self.report = file, report
         self.size = file.seek(0, os.SEEK_END)
-        self.allowance, self.read_whole = allowance - self.size, {}  # what hard links may add
-        self.run, self.files, self.views = "", {}, None
+        self.allowance = allowance - self.size  # what hard links may add
+        self.files: Dict[str, Tuple[int, int]] = {}  # the offset and the size of each
+        self.read_whole: Dict[str, int] = {}
+        self.digests: Dict[Tuple[int, int], str] = {}
+        self.views: Optional[int] = None
+        self.run = self.where = ""  # its folder; the file and line of the record that was read last
         self.whole = self.index()
 
-    def wrong(self, at, what):
+    def wrong(self, at: int, what: str) -> bool:
         self.report.find("byte %d: %s: not a canonical archive" % (at, what))
         return False
 
@@ -1548,7 +1064,7 @@ class Archive:
         if len(self.files) > MOST_FILES:
             raise TooLarge("it has more than %d files" % MOST_FILES)
 
-    def index(self):
+    def index(self) -> bool:
         at, last, regular, place = 0, "", "", (0, 0)
         while True:
             self.file.seek(at)
@@ -1591,10 +1107,12 @@ class Archive:
             self.report.find("the archive is empty")
         return bool(self.files)
 
-    def sha256(self, name):
-        return self.sha256_at(*self.files[name])
+    def sha256(self, name: str) -> str:
+        place = self.files[name]
+        if place not in self.digests:
+            self.digests[place] = self.sha256_at(*place)
+        return self.digests[place]
 
-    @remembered
     def sha256_at(self, at: int, left: int) -> str:
         self.file.seek(at)
         digest = hashlib.sha256()
@@ -1604,7 +1122,7 @@ class Archive:
             left -= len(part)
         return digest.hexdigest()
 
-    def read(self, name):
+    def read(self, name: str) -> bytes:
         if name not in self.files:
             raise Unreadable(name + " is missing")
         at, size = self.files[name]
@@ -1614,13 +1132,13 @@ class Archive:
         self.file.seek(at)
         return self.file.read(size)
 
-    def json(self, name):
+    def json(self, name: str) -> Any:
         try:
             return from_json(self.read(name))
         except (ValueError, RecursionError) as error:
             raise Unreadable("%s: %s" % (name, error))
 
-    def lines(self, name):
+    def lines(self, name: str) -> Iterator[Tuple[int, bytes]]:
         """(number from 1, bytes without the line feed); the last one must have one."""
         if name not in self.files:
             raise Unreadable(name + " is missing")
@@ -1642,10 +1160,13 @@ class Archive:
         if rest or number == 0:
             raise Unreadable("%s:%d: does not end with a line feed" % (name, number + 1))
 
-    def records(self, name, format_, version=1):
-        """(file:line, object); the heading is checked and not given."""
+    def records(self, name: str, format_: str, version: int = 1,
+                containing: bytes = b"") -> Iterator[Record]:
+        """The lines that contain these bytes, as objects. The heading is checked and not given."""
         for number, line in self.lines(name):
-            where = "%s:%d" % (name, number)
+            if number > 1 and containing not in line:
+                continue
+            where = self.where = "%s:%d" % (name, number)
             try:
                 record = from_json(line)
             except (ValueError, RecursionError):
@@ -1653,19 +1174,19 @@ class Archive:
             if not isinstance(record, dict):
                 raise Unreadable(where + ": not an object")
             if number > 1:
-                yield where, record
+                yield record
             elif record.get("format") != format_ or record.get("version") != version:
                 raise Unreadable("%s: not %s of version %d" % (where, format_, version))
 
 
-def from_json(text):
+def from_json(text: bytes) -> Any:
     """RFC 8259, which has neither NaN nor numbers that no double holds."""
-    if isinstance(text, bytes) and text.startswith(b'{"'):  # as below, without a new decoder
+    if text.startswith(b'{"'):  # as below, without a new decoder
         return DECODER.decode(text.decode("utf-8", "surrogatepass"))
     return json.loads(text, parse_constant=no_number, parse_float=finite)
 
 
-def pretty(value):
+def pretty(value: object) -> str:
     return json.dumps(value, indent=2, sort_keys=True, ensure_ascii=False) + "\n"
 
 
@@ -1716,38 +1237,11 @@ VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-too
 TIME_STAMP = "statement.tsr"  # beside the manifest, as the envelope that it is of
 IDENTITY = "identity.dsse.json"
 TOP_RECORDS = ["environment.json", "events.ndjson", "experiment.yaml", "faults.ndjson",
-               "history.ndjson", "journal.json", "verdict.json"]
+               "history.ndjson", "journal.json", "verdict.json", "chains.json"]
 AUDIT = "audit.ndjson"  # where a governance folder was in force
-ENVIRONMENT_SAYS = {"cores", "fdatasync_p50_us", "format", "kernel", "machine", "planted_bug",
-                    "programs", "scheme", "version"}
-JOURNAL_SAYS = {"duration_s", "end", "format", "interrupted", "interruption", "memory_mb",
-                "problems", "records", "schedule_hash", "seed", "start", "status", "title",
-                "unasked_exits", "version"}
-PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger",
-            "roulette-signer"}
-VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",
-                "latency_ms", "recovery_ms", "availability", "memory_mb"}
 
 
-def unlike_the_tools(archive, name, says):
-    """Why a JSON file is not one that the tool wrote; empty when it is. Lines that were lost, moved
-    or doubled show in the spelling, or in what it no longer says."""
-    written = archive.read(name)
-    try:
-        told = from_json(written)
-    except (ValueError, RecursionError):
-        return name + " cannot be read"
-    in_order = says is not VERDICT_SAYS  # which is written as a person reads it
-    spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
-    if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
-        return name + " is not in the tool's canonical format"
-    if says is JOURNAL_SAYS and told.get("version") == 4:
-        says = says | SINCE_JOURNAL_4
-    missing = sorted(says - set(told))
-    return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
-
-
-def views_of(manifest):
+def views_of(manifest: bytes) -> Optional[int]:
     """How the views of a bundle are spelled, by number; None where no manifest says it."""
     try:
         told = from_json(manifest)
@@ -1759,7 +1253,7 @@ def views_of(manifest):
     return views if type(views) is int and 0 < views < 2**63 else None
 
 
-def check_manifest(archive, report, needed):
+def check_manifest(archive: Archive, report: Report, needed: List[str]) -> None:
     if MANIFEST not in archive.files:
         return report.find(MANIFEST + " is missing")
     for name in needed + [ENVELOPE, PUBLIC_KEY]:
@@ -1799,17 +1293,18 @@ def check_manifest(archive, report, needed):
 class MerkleTree:
     """RFC 6962, 2.1, of leaves as they come."""
 
-    def __init__(self):
-        self.peaks, self.leaves = [], 0
+    def __init__(self) -> None:
+        self.peaks: List[Tuple[int, bytes]] = []
+        self.leaves = 0
 
-    def add(self, leaf):
+    def add(self, leaf: bytes) -> None:
         node, height = sha256(b"\0" + leaf), 0
         while self.peaks and self.peaks[-1][0] == height:
             node, height = sha256(b"\1" + self.peaks.pop()[1] + node), height + 1
         self.peaks.append((height, node))
         self.leaves += 1
 
-    def root(self):
+    def root(self) -> bytes:
         if not self.peaks:
             return sha256(b"")
         node = self.peaks[-1][1]
@@ -1818,8 +1313,10 @@ class MerkleTree:
         return node
 
 
-def check_chains(archive, report):
-    tree, chains, events = MerkleTree(), {}, {}
+def check_chains(archive: Archive, report: Report) -> None:
+    tree = MerkleTree()
+    chains: Dict[str, bytes] = {}
+    events: Dict[str, int] = {}
     for number, line in archive.lines("events.ndjson"):
         tree.add(line)
         if number == 1:
@@ -1831,10 +1328,9 @@ def check_chains(archive, report):
             raise Unreadable("events.ndjson:%d: not an object with a process" % number)
         chains[name] = sha256(head + line)
         events[name] = events.get(name, 0) + 1
+    processes = {name: {"events": events[name], "head": chains[name].hex()} for name in chains}
     made = {"format": "roulette-chains", "version": 1, "file": "events.ndjson",
-            "lines": tree.leaves, "merkle_root": tree.root().hex(),
-            "processes": {name: {"events": events[name], "head": chains[name].hex()}
-                          for name in chains}}
+            "lines": tree.leaves, "merkle_root": tree.root().hex(), "processes": processes}
     report.count("events in chains and under the Merkle root", tree.leaves - 1)
     report.count("processes", len(chains))
     text = archive.read("chains.json")
@@ -1846,12 +1342,12 @@ def check_chains(archive, report):
         old, root = dict(told["processes"]), told["merkle_root"]
     except (ValueError, KeyError, TypeError):
         return report.find("chains.json cannot be read")
-    for name in sorted(set(old) | set(made["processes"])):
-        if name not in made["processes"]:
+    for name in sorted(set(old) | set(processes)):
+        if name not in processes:
             report.find("events.ndjson: the events of %s are missing" % name)
         elif name not in old:
             report.find("events.ndjson: the events of %s have no hash chain" % name)
-        elif old[name] != made["processes"][name]:
+        elif old[name] != processes[name]:
             report.find("events.ndjson: the events of %s do not match their hash chain" % name)
     if root != made["merkle_root"]:
         report.find("events.ndjson: its lines do not match the Merkle root of chains.json")
@@ -1958,7 +1454,7 @@ ED25519_INFO = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, SubjectPub
 PAYLOAD_TYPE = "application/vnd.in-toto+json"
 
 
-def key_of_pem(text):
+def key_of_pem(text: str) -> Optional[bytes]:
     """The 32 bytes of an Ed25519 public key in the one spelling that OpenSSL gives it; None."""
     if not text.startswith(PEM_START) or not text.endswith(PEM_END):
         return None
@@ -1972,13 +1468,13 @@ def key_of_pem(text):
     return der[12:]
 
 
-def fingerprint(key):
+def fingerprint(key: bytes) -> str:
     return "SHA256:" + sha256(key).hex()
 
 
-def statement_of(archive, verdict):
+def statement_of(archive: Archive, verdict: Record) -> Record:
     """What has to be stated about this manifest and these results."""
-    def named(*statuses):
+    def named(*statuses: str) -> List[str]:
         return [one["id"] for one in verdict["invariants"] if one["status"] in statuses]
     words = {"pass": "PASSED", "fail": "FAILED", "inconclusive": "WARNED"}
     tested = CEREMONIES if CEREMONIES in archive.files else "experiment.yaml"
@@ -1994,7 +1490,7 @@ def statement_of(archive, verdict):
                           "failedTests": named("fail")}}
 
 
-def check_statement(archive, report, payload, verdict):
+def check_statement(archive: Archive, report: Report, payload: bytes, verdict: Record) -> None:
     try:
         told, due = from_json(payload), statement_of(archive, verdict)
         for what, told_part, due_part in (
@@ -2011,7 +1507,7 @@ def check_statement(archive, report, payload, verdict):
     return None
 
 
-def open_envelope(text):
+def open_envelope(text: bytes) -> Union[str, Tuple[bytes, List[Tuple[str, bytes]]]]:
     """(payload, [(key id, signature)]) of the one spelling of an envelope; else what is wrong."""
     try:
         told = from_json(text)
@@ -2029,30 +1525,34 @@ def open_envelope(text):
     return payload, signatures
 
 
-def pre_authentication(payload):
+def pre_authentication(payload: bytes) -> bytes:
     return b"DSSEv1 %d %s %d %s" % (len(PAYLOAD_TYPE), PAYLOAD_TYPE.encode(), len(payload), payload)
 
 
-def check_envelope(archive, report, verdict, trusted):
+def check_envelope(archive: Archive, report: Report, verdict: Record,
+                   trusted: Optional[str]) -> Optional[str]:
     """The fingerprint of the key that signed; None."""
     opened = open_envelope(archive.read(ENVELOPE))
     if isinstance(opened, str):
-        return report.find("%s: %s" % (ENVELOPE, opened))
+        report.find("%s: %s" % (ENVELOPE, opened))
+        return None
     payload, signatures = opened
     check_statement(archive, report, payload, verdict)
     key = key_of_pem(archive.read(PUBLIC_KEY).decode("latin-1"))
     if key is None:
-        return report.find(PUBLIC_KEY + ": not an Ed25519 public key in OpenSSL's PEM format")
+        report.find(PUBLIC_KEY + ": not an Ed25519 public key in OpenSSL's PEM format")
+        return None
     if len(signatures) != 1 or signatures[0][0] != fingerprint(key) or \
             not ed25519_verify(key, pre_authentication(payload), signatures[0][1]):
-        return report.find("%s: not validly signed by %s" % (ENVELOPE, PUBLIC_KEY))
+        report.find("%s: not validly signed by %s" % (ENVELOPE, PUBLIC_KEY))
+        return None
     if trusted and trusted != fingerprint(key):
         report.find("%s: signed by %s, but the trusted key is "
                     "%s" % (ENVELOPE, fingerprint(key), trusted))
     return fingerprint(key)
 
 
-def check_time_stamp(archive, report):
+def check_time_stamp(archive: Archive, report: Report) -> None:
     """That it is of this envelope; by whom, and so when, needs the authority's own format."""
     if TIME_STAMP not in archive.files:
         return None
@@ -2120,40 +1620,71 @@ def trusted_of(word: str) -> str:
 
 
 # ---- verifier/history.py -------------------------------------------------------------------------
-# The clients' requests and their outcomes, as history.ndjson records them.
+# What the records of every run have: their digests, their ends, and the clients' requests.
+Violation = Tuple[str, str]  # the claim, and a line that says what violates it
+GETS = ("poll", "resolve")
 
-class Request:
-    """A line `invoke` of the history, and its outcome."""
 
-    def __init__(self, where: str, record: Record) -> None:
-        self.where, self.number = where, integer(record, "op")
-        self.invoked, self.key = integer(record, "t_us"), text(record, "key")
-        self.coordinator, self.intent = text(record, "coordinator"), text(record, "intent")
-        if self.intent not in GETS | {"new", "retry", "duplicate", "conflict"}:
-            raise ValueError("unknown intent " + self.intent)
-        self.ended = cast(int, None)  # until end(); a history that leaves it so is not judged
-        self.status: Optional[int] = None
-        self.id = self.state = self.txid = self.problem = self.told = ""
-        self.not_sent = False
-        self.answer_where = ""
+def check_journal(archive: Archive) -> None:
+    """The run wrote the SHA-256 of each record into journal.json when it ended."""
+    journal = archive.json("journal.json")
+    if journal["format"] != "roulette-run" or journal["version"] not in (2, 3, 4):
+        raise Unreadable("journal.json: not roulette-run of version 2 to 4")
+    for name, digest in journal["records"].items():
+        if name not in archive.files and not is_dropping(name):
+            raise Unreadable("journal.json: it lists %s, which is missing" % name)
+        if not is_dropping(name) and archive.sha256(name) != digest:
+            raise Unreadable("journal.json: %s was changed after the run" % name)
+    for name in archive.files:
+        if (name.startswith("state/") or name in ("environment.json", AUDIT)) and \
+                name not in journal["records"]:
+            raise Unreadable("journal.json: %s was added after the run" % name)
 
-    def end(self, where: str, record: Record) -> None:
-        if self.answer_where:
-            raise ValueError("op %d was answered before" % self.number)
-        self.answer_where, self.ended = where, integer(record, "t_us")
-        if record["type"] == "answer":
-            self.status = integer(record, "status")
-            self.id, self.state = record.get("id") or "", record.get("state") or ""
-            self.txid, self.problem = record.get("txid") or "", record.get("problem") or ""
-            self.told = record.get("told") or ""
-        elif record.get("not_sent") is None:  # then a fixed prefix marks it
-            self.not_sent = (record.get("error") or "").startswith("not sent: ")
+
+def counted_records(archive: Archive, name: str, format_: str) -> Iterator[Record]:
+    """Of a file whose last line says how many records it has."""
+    count, stated = 0, None
+    for record in archive.records(name, format_):
+        if stated is not None:
+            raise ValueError("a line after the end record")
+        if record["record"] == "end":
+            stated = integer(record, "records")
         else:
-            self.not_sent = record["not_sent"] is True
+            count += 1
+            yield record
+    if stated != count:
+        raise ValueError("its record count does not match its end record")
 
-    @property
-    def ok(self) -> bool:
-        return self.status is not None and 200 <= self.status < 300
+
+def history(archive: Archive) -> Iterator[Record]:
+    """Each `key` line, and each `answer` or `no_answer` with the `key` and `intent` it is for."""
+    keys: Table[str, None] = Table()
+    requests: Table[int, Tuple[str, ...]] = Table()  # empty once it has its outcome
+    outcomes, stated = 0, None
+    for record in archive.records("history.ndjson", "roulette-history", 2):
+        kind = record["type"]
+        if stated is not None:
+            raise ValueError("a line after the end record")
+        if kind == "key":
+            if not keys.add(text(record, "key")):
+                raise ValueError("a key that was used before")
+            yield record
+        elif kind == "invoke":
+            if record["key"] not in keys or integer(record, "op") in requests:
+                raise ValueError("op %d is repeated or has no key" % record["op"])
+            requests[record["op"]] = (record["key"], text(record, "intent"))
+        elif kind in ("answer", "no_answer"):
+            if not requests[record["op"]]:
+                raise ValueError("op %d was answered before" % record["op"])
+            record["key"], record["intent"] = requests[record["op"]]
+            requests[record["op"]], outcomes = (), outcomes + 1
+            yield record
+        elif kind == "end":
+            stated = (record["keys"], record["ops"])
+        elif kind not in ("client", "skipped", "behind"):
+            raise ValueError("unknown type " + kind)
+    if stated != (len(keys), len(requests)) or outcomes != len(requests):
+        raise ValueError("the counts in its end record do not match its contents")
 
 
 def big_amount(record: Record, name: str) -> int:
@@ -2161,3156 +1692,6 @@ def big_amount(record: Record, name: str) -> int:
     if not re.fullmatch(r"0|[1-9][0-9]{0,99}", text(record, name)):
         raise ValueError("%s is not an amount" % name)
     return int(record[name])
-
-
-def order_amount(record: Record) -> int:
-    """An order on a chain with a driver has no satoshi."""
-    if "amount" in record and "amount_sat" not in record:
-        return big_amount(record, "amount")
-    return integer(record, "amount_sat")
-
-
-class Operation(Request):
-    def __init__(self, where: str, record: Record) -> None:
-        super().__init__(where, record)
-        self.payload: Optional[Tuple[str, str, int]] = None
-        if self.intent not in GETS:
-            self.payload = (text(record, "account"), text(record, "address"), order_amount(record))
-
-
-# ---- verifier/record_access.py -------------------------------------------------------------------
-# What reading a run's records needs besides their own classes.
-# After such an event of the tool, a victim's records or token may be in any state.
-FAILED_STEPS = {"keep_records_failed", "take_records_failed", "token_fault_failed",
-                "token_return_failed"}
-
-
-def only(record: Record, *names: str) -> Record:
-    return {name: record[name] for name in names if name in record}
-
-
-def recorded_under(archive: Archive) -> int:
-    """The oldest rules that may judge these records: older records lack what later rules read."""
-    try:
-        return RECORDED_UNDER[archive.json("journal.json")["version"]]
-    except (Unreadable, *MISREAD):
-        return CURRENT_RULES
-
-
-class SameLines:
-    """The records of one file, as those of another file with the same bytes."""
-
-    def __init__(self, records: Spool[Record], file: str) -> None:
-        self.records, self.file = records, file
-
-    def __len__(self) -> int:
-        return len(self.records)
-
-    def __getitem__(self, index: int) -> Record:
-        record = self.records[index]
-        return {**record, "where": "%s:%s" % (self.file, record["where"].rpartition(":")[2])}
-
-
-# ---- verifier/ecdsa_events.py --------------------------------------------------------------------
-# The events that only threshold ECDSA has.
-INTERACTIVE_EVENTS = {"seeds_made", "round_computed", "check_failed", "setup_started",
-                      "session_cancelled"}
-
-
-def validate_round(event: Record) -> None:
-    fields = [(seed, 32) for seed in event["seeds"] + [event["session_digest"]]]
-    if event["round"] == 2:
-        fields += [(event["session_id"], 32)] + [(point, 33) for point in event["nonces"]]
-    if repr(event["round"]) not in ("1", "2", "3") or \
-            not all(re.match(r"[0-9a-f]{%d}\Z" % (2 * size), text) for text, size in fields):
-        raise ValueError("a malformed round")
-
-
-def as_failed_check(kind: str, event: Record) -> str:
-    """Two more events report a failed check. Returns the kind under which the event is kept."""
-    if kind == "session_cancelled" and \
-            event["why"] not in ("member-lost", "refused", "timeout", "not-needed"):
-        event.update(check=event["why"], peer="")
-        return "check_failed"
-    if kind == "refused":
-        event["signer"] = event["process"]
-        return "signer_refused"
-    return kind
-
-
-# ---- verifier/cluster_records.py -----------------------------------------------------------------
-# Loads the records of a run on the built-in cluster. A defect is noted with its source.
-EVENTS_KEPT = {"share_released", "share_received", "session_opened", "aggregated", "broadcast",
-               "broadcast_result", "signed_applied", "answered", "signer_quarantined",
-               "node_height", "fault", "exited", "up", "seeds_made", "round_computed",
-               "check_failed", "signer_refused"}
-EVENTS = EVENTS_KEPT | INTERACTIVE_EVENTS | {
-    "started", "ready", "not_ready", "shutdown_started", "stopped", "refused", "journal_opened",
-    "journal_checked", "request_received", "blamed", "took_over", "quorum", "cell",
-    "signing_given_up", "node_chosen", "tokens_changed", "tokens_refused",
-    "restart_failed", "control_line_not_sent", "health",
-    "control_line_not_understood", "limits", "checkpoint", "block_applied", "end_of_run_applied",
-    "snapshot_ordered", "trim_ordered", "snapshot_stored", "log_trimmed", "snapshot_loaded",
-    "snapshot_failed", "diverged", "spawned", "down", "traffic", "usage", "phase", "renewal"}
-# Or whoever is judged could say of itself that it was dead.
-TOOLS_OWN = {"up", "down", "spawned", "exited", "traffic", "phase", "fault", "node_height", "usage",
-             "cell", "renewal"}
-COMMANDS_KEPT = {"genesis", "withdraw", "signed", "block_connected", "block_disconnected",
-                 "end_of_run"}
-STATES = ["requested", "planned", "signed", "broadcast", "confirmed", "settled"]
-ONE_SIGNER = {"single", "hsm", "vault-token"}
-Key = collections.namedtuple("Key", "key script amount account address where replaces")
-Paid = collections.namedtuple("Paid", "txid vout amount height where")
-
-
-def cluster_of_yaml(written):
-    """The words of the first `cluster:`, in braces or as lines below it; not all of YAML."""
-    written = re.sub(r"(^|\s)#.*", "", written, flags=re.M)
-    found = re.search(r"^( *)(- +)?cluster: *(\{[^}]*\}|(\n\1 +[^\n]*)+)", written, flags=re.M)
-    words = re.findall(r"(\w+): *[\"']?([\w-]+)", found.group(3)) if found else []
-    return dict(words)
-
-
-def says(written, name, value):
-    """Whether it has such an entry, on a line of its own or in braces, not amid words."""
-    written = re.sub(r"(^|\s)#.*", "", written, flags=re.M)
-    entry = r"(^ *|[{,] *)[\"']?%s[\"']?: *[\"']?%s\b" % (name, value)
-    return re.search(entry, written, flags=re.M) is not None
-
-
-class Journal:
-    """A signer's records and heads, joined with what a fault took from it."""
-
-    def __init__(self, signer):
-        self.signer, self.records, self.heads, self.threshold_key = signer, Spool(), Spool(), ""
-        self.founded = False  # on the journals of others, in place of one that was lost
-        self.length, self.taken = 0, Table()  # (length, head) -> restarted_us, whether renewed
-
-    def read(self, archive, name):
-        head = bytes(32)
-        for where, record in archive.records(name, "roulette-signer-journal"):
-            try:
-                if integer(record, "sequence") != len(self.heads) + 1:
-                    raise ValueError("sequence %d" % record["sequence"])
-                head = sha256(b"roulette/journal" + head + self.encoded(record))
-                if record["head"] != head.hex():
-                    raise ValueError("head does not match the preceding records")
-                if record["kind"] == "signing_record":
-                    record["where"] = where
-                    self.records.append(record)
-            except MISREAD as error:
-                raise Unreadable("%s: %r" % (where, error))
-            self.heads.append(record["head"])
-        self.length = len(self.heads)
-
-    def encoded(self, record):
-        """The canonical encoding: big-endian, lists and texts with their length of four bytes."""
-        kind, big = record["kind"], lambda value, size: value.to_bytes(size, "big")
-
-        def inputs():
-            out = big(len(record["inputs"]), 4)
-            for one in record["inputs"]:
-                txid, vout = one["outpoint"].split(":")
-                script = bytes.fromhex(one["script"])
-                out += bytes.fromhex(txid)[::-1] + big(int(vout), 4)
-                out += big(integer(one, "amount_sat"), 8) + big(len(script), 4) + script
-            return out
-
-        def bound():
-            return bytes.fromhex(record["withdrawal_id"] + record["payload_digest"]) + \
-                bytes.fromhex(record["txid"])[::-1] + inputs()
-
-        if kind == "signing_record":
-            nonces = [bytes.fromhex(nonce) for nonce in record["nonces"]]
-            return b"\x02" + bytes.fromhex(record["session_digest"]) + big(len(nonces), 4) + \
-                b"".join(nonces) + bound()
-        if kind == "imported_binding":
-            return b"\x04" + bound()
-        if kind not in ("provisioned", "reprovisioned"):
-            raise ValueError("unknown kind " + kind)
-        if record["signer"] != self.signer:
-            raise ValueError("this is the journal of " + record["signer"])
-        self.threshold_key, cluster = record["threshold_key"], record["cluster_id"].encode()
-        out = b"\x01" if kind == "provisioned" else b"\x03"
-        out += big(int(self.signer.split("-")[1]), 2) + big(len(cluster), 4) + cluster
-        out += big(record["share_epoch"], 4) + bytes.fromhex(self.threshold_key)
-        if kind == "reprovisioned":
-            out += bytes.fromhex(record["group"]) + big(record["previous_epoch"], 4)
-            self.founded = self.founded or bool(record["sources"])
-            out += big(len(record["sources"]), 4)
-            for one in record["sources"]:
-                out += big(int(one["signer"].split("-")[1]), 2) + big(one["share_epoch"], 4)
-                out += big(one["length"], 8) + bytes.fromhex(one["head"])
-            out += big(record["imported"], 4)
-        return out
-
-    def join(self, before, restarted, renewed):
-        """A record that both have (the same head at its sequence) counts once."""
-        for record in before.records:
-            head = (record["sequence"], record["head"])
-            if not self.holds(*head) and head not in self.taken:
-                self.records.append(record)
-        self.length = max(self.length, before.length)
-        for head in enumerate(before.heads, 1):
-            self.taken.setdefault(head, (restarted, renewed))
-
-    def holds(self, length: int, head: str) -> bool:
-        return 0 < length <= len(self.heads) and self.heads[length - 1] == head
-
-
-class Replica:
-    def __init__(self, name):
-        self.name, self.base, self.first, self.last = name, 0, None, None
-        self.commands, self.rows, self.reservations = Spool(), Spool(), Spool()
-        self.postings, self.balances, self.state = Spool(), Spool(), None
-        self.heads, self.tables = [], []
-        self.closed = self.whole = False
-        self.original = name  # the first replica whose file has the same bytes
-
-    def twin(self, file: str) -> "Replica":
-        """The replica whose file has the same bytes as this one's."""
-        twin = copy.copy(self)
-        twin.name = file[6:-7]
-        for name in ("commands", "rows", "reservations", "postings", "balances"):
-            setattr(twin, name, SameLines(getattr(self, name), file))
-        return twin
-
-    def read(self, run, file):
-        take = {"entry": self.take_entry, "withdrawal": self.take_row,
-                "reservation": lambda _, record: self.reservations.append(record),
-                "posting": lambda _, record: self.postings.append(record),
-                "balance": lambda _, record: self.balances.append(record),
-                "journal_head": lambda _, record: self.heads.append(record),
-                "tables": lambda _, record: self.tables.append(record),
-                "state": self.take_state, "base": self.take_base}
-        for where, record in run.archive.records(file, "roulette-ledger", 4):
-            try:
-                record["where"] = where
-                take[record["type"]](run, record)
-            except MISREAD as error:
-                raise Unreadable("%s: %r" % (where, error))
-        if self.state is None:
-            raise Unreadable(file + ": it has no `state` line")
-        self.whole = True
-
-    def take_base(self, _, record):
-        if self.base or self.last is not None:
-            raise ValueError("a `base` that is not the first line")
-        self.base = integer(record, "index")
-
-    def take_state(self, _, record):
-        if self.state is not None:
-            raise ValueError("a second `state`")
-        self.state, self.closed = record, record["closed"] is True
-
-    def take_entry(self, _, record):
-        index = integer(record, "index")
-        if index != (self.base if self.last is None else self.last) + 1:
-            raise ValueError("index %d" % index)
-        self.first, self.last = self.first or index, index
-        for command in record["commands"]:
-            if command["command"] in COMMANDS_KEPT:
-                if command["command"] == "signed":
-                    for told in command["journals"]:
-                        text(told, "signer"), integer(told, "length"), text(told, "head")
-                if command["command"] == "block_connected":
-                    command = {name: command[name] for name in
-                               ("command", "outcome", "hash", "prev", "height")}
-                command["index"], command["where"] = index, record["where"]
-                self.commands.append(command)
-
-    def take_row(self, _, record):
-        text(record, "withdrawal_id"), text(record, "key"), text(record, "state")
-        integer(record, "amount_sat")
-        record["txid"] = record.get("txid") or ""
-        for name in ("unsigned_tx", "signed_tx", "script"):
-            record[name] = record.get(name) or ""
-            hash(record[name])  # refuses a list or an object
-        record.pop("prevouts", None)  # they are taken from the chain
-        self.rows.append(record)
-
-    def loose_ends(self):
-        """What no money rule reads: a reservation told twice, the tables' digest, and the journal
-        heads that the state keeps: the longest that applied signatures told of each signer."""
-        if len(Table.of(one["outpoint"] for one in self.reservations)) != len(self.reservations):
-            yield "state/%s.ndjson: an outpoint is reserved twice" % self.name
-        if [(one["index"], one["digest"]) for one in self.tables] != \
-                [(self.state["index"], self.state["digest"])]:
-            yield "state/%s.ndjson: its tables do not match its state" % self.name
-        longest = {}
-        for command in self.commands:
-            if command["command"] == "signed" and command["outcome"] == "applied":
-                for told in command["journals"]:
-                    told = (told.get("share_epoch") or 0, told["length"], told["signer"],
-                            told["head"])
-                    longest[told[2]] = max(longest.get(told[2], told), told)
-        kept = sorted((one.get("share_epoch") or 0, one["length"], one["signer"], one["head"])
-                      for one in self.heads)
-        if kept != sorted(longest.values()):
-            yield "state/%s.ndjson: its journal heads do not match its entries" % \
-                self.name
-
-    def borrow(self, donor):
-        """What came before its base, from a replica that saw it."""
-        def earlier(records):
-            return Spool(one for one in records if one["index"] <= self.base)
-        self.commands = earlier(donor.commands).extend(self.commands)
-        self.postings = earlier(donor.postings).extend(self.postings)
-        self.first = 1
-
-    def chain(self):
-        """Block hashes that it followed, and the height of the first: by its own entries."""
-        followed, anchor = [], 0
-        for command in self.commands:
-            if command["outcome"] != "applied":
-                continue
-            if command["command"] == "block_connected":
-                if not followed:
-                    followed, anchor = [command["prev"]], command["height"] - 1
-                if command["prev"] == followed[-1] and \
-                        command["height"] == anchor + len(followed):
-                    followed.append(command["hash"])
-            elif command["command"] == "block_disconnected":
-                if len(followed) > 1 and followed[-1] == command["hash"]:
-                    followed.pop()
-        return followed, anchor
-
-
-class Chain:
-    """The recorded blocks; of their transactions what is compared, bytes only of the wallet's."""
-
-    def __init__(self):
-        self.hashes, self.order = Spool(), Spool()
-        self.transactions, self.outputs = Table(), Table()  # outputs by txid; one by its outpoint
-
-    def take(self, where, record):
-        block, height = Block(bytes.fromhex(record["hex"])), integer(record, "height")
-        if block.hash != record["hash"]:
-            raise ValueError("the bytes of this block do not hash to " + record["hash"])
-        if height != len(self.hashes):
-            raise ValueError("height %d where %d was next" % (height, len(self.hashes)))
-        if block.prev != (self.hashes[-1] if self.hashes else "00" * 32):
-            raise ValueError("block %s does not continue the block before it" % block.hash)
-        if height == 0 and block.hash != REGTEST_GENESIS:
-            raise ValueError("block 0 is not the genesis block of regtest")
-        if block.defect():
-            raise ValueError("block %s %s" % (block.hash, block.defect()))
-        self.hashes.append(block.hash)
-        for i, tx in enumerate(block.transactions):
-            tx.height, tx.where, tx.coinbase = height, where, i == 0
-            if tx.txid not in self.transactions:
-                self.transactions[tx.txid] = tx.outputs
-                for vout, output in enumerate(tx.outputs):
-                    self.outputs["%s:%d" % (tx.txid, vout)] = output
-                self.order.append(tx)
-
-    def output(self, outpoint):
-        """(amount, script) or None."""
-        return self.outputs.get(outpoint)
-
-
-class Run:
-    """All records, or for each source why it cannot be used."""
-    MORE_EVENTS: Tuple[str, ...] = ()
-    script_of = staticmethod(script_of_address)
-
-    def __init__(self, archive, rules=CURRENT_RULES):
-        self.archive, self.defects = archive, collections.defaultdict(list)
-        self.rules, self.recorded_under = rules, recorded_under(archive)
-        self.spawned, self.coordinators = set(), set()
-        self.client, self.keys, self.operations, self.faults = None, Table(), Table(), Spool()
-        self.events = collections.defaultdict(Spool)
-        self.journals, self.replicas, self.chain, self.transactions = {}, [], Chain(), Spool()
-        self.interrupted = False
-        self.shape()
-        self.load(("history", self.load_history), ("faults", self.load_faults),
-                  ("events", self.load_events), ("journals", self.load_journals),
-                  ("chain", self.load_chain), ("replicas", self.load_replicas),
-                  ("transactions", self.load_transactions),
-                  ("journal.json", self.load_journal_json))
-        self.reference = next((r for r in self.replicas if r.closed and r.whole and not r.base),
-                              next((r for r in self.replicas if r.closed and r.whole), None))
-        if self.reference is None:
-            self.defects["replicas"].append("no intact replica applied EndOfRun")
-
-    def load(self, *sources):
-        for source, load in sources:
-            try:
-                load()
-            except Unreadable as error:
-                self.defects[source].append(str(error))
-            except MISREAD as error:
-                self.defects[source].append("%s cannot be read: %r" % (source, error))
-
-    def witnesses(self):
-        """Who must have written events."""
-        return {"tool-0"} | {"signer-%d" % i for i in range(self.signers)} | self.coordinators | {
-            name[6:-7] for name in self.archive.files if name.startswith("state/ledger-")}
-
-    def shape(self):
-        """Scheme and threshold as the experiment says them; signers are those that were seen."""
-        written = self.archive.read("experiment.yaml").decode("utf-8")
-        try:
-            said = from_json(written)["extensions"][0]["cluster"]
-        except MISREAD:
-            said = cluster_of_yaml(written)
-        self.scheme = str(said.get("scheme") or "frost")
-        self.interactive = self.scheme == "dkls"
-        self.ecdsa = self.scheme == "hsm" or self.interactive
-        seen = [int(name[13:-7]) for name in self.archive.files
-                if re.match(r"state/signer-\d+\.ndjson\Z", name)]
-        self.signers = max(seen, default=-1) + 1
-        self.expects_duplicate = says(written, "expect", "duplicate")
-        self.uses_keys = not says(written, "idempotency", "off")
-        self.clients_sign = said.get("client_signatures") not in (False, "false")
-        all_sign = self.scheme == "musig2" or self.scheme in ONE_SIGNER
-        self.patience_us = 1000 * int(said.get("token_patience_ms") or 5000)
-        self.threshold = int(said.get("threshold") or (self.signers if all_sign else 3))
-
-    @staticmethod
-    @functools.lru_cache(maxsize=16)
-    def parse(hex_):
-        try:
-            return parse_transaction(hex_)
-        except MISREAD as error:
-            return "does not parse: %s" % error
-
-    def end_operation(self, where: str, record: Dict[str, Any]) -> None:
-        operation = self.operations[record["op"]]
-        operation.end(where, record)
-        self.operations[operation.number] = operation
-
-    def load_history(self):
-        ended, addresses = None, Table()
-        for where, record in self.archive.records("history.ndjson", "roulette-history", 2):
-            try:
-                kind = record["type"]
-                if ended:
-                    raise ValueError("a line after the end record")
-                if kind == "client":
-                    if self.keys or self.client:
-                        raise ValueError("a client line that is not the first record")
-                    self.client = (text(record, "name"), text(record, "cluster_id"),
-                                   bytes.fromhex(text(record, "public_key")))
-                elif kind == "key":
-                    key = Key(text(record, "key"), self.script_of(record["address"]),
-                              order_amount(record), text(record, "account"),
-                              record["address"], where, record.get("replaces", ""))
-                    if key.key in self.keys or key.address in addresses:
-                        raise ValueError("a key or address that was used before")
-                    old = self.keys.get(key.replaces)
-                    if key.replaces and (self.uses_keys or old is None or
-                                         old[2:4] != key[2:4]):  # amount and account
-                        raise ValueError("it replaces a key that no client gave up")
-                    addresses.add(key.address)
-                    self.keys[key.key] = key
-                elif kind == "invoke":
-                    operation = Operation(where, record)
-                    if operation.key not in self.keys or operation.number in self.operations:
-                        raise ValueError("op %d" % operation.number)
-                    self.operations[operation.number] = operation
-                    self.coordinators.add(operation.coordinator)
-                elif kind in ("answer", "no_answer"):
-                    self.end_operation(where, record)
-                elif kind == "end":
-                    ended = (record["keys"], record["ops"])
-                else:
-                    raise ValueError("unknown type " + kind)
-            except MISREAD as error:
-                raise Unreadable("%s: %r" % (where, error))
-        if self.clients_sign != (self.client is not None):
-            raise Unreadable("history.ndjson: %s client's key, and the experiment's clients %s" % (
-                "a" if self.client else "no", "sign" if self.clients_sign else "need not sign"))
-        self.check_history_end(ended)
-
-    def check_history_end(self, ended: Optional[Tuple[int, int]]) -> None:
-        if ended != (len(self.keys), len(self.operations)):
-            raise Unreadable("history.ndjson: the counts in its end record do not match its "
-                             "contents")
-        for operation in self.operations.values():
-            if operation.ended is None:
-                raise Unreadable("%s: op %d has no outcome" % (operation.where, operation.number))
-
-    def load_faults(self):
-        for where, record in self.archive.records("faults.ndjson", "roulette-faults"):
-            record["where"] = where
-            for name in ("role", "point", "victim", "signal", "recover"):
-                text(record, name)
-            integer(record, "fault_id")
-            self.faults.append(record)
-
-    def load_events(self):
-        """A defect of one line leaves the others readable; what needs events stays open."""
-        numbers, started, last, self.chain_end = {}, set(), 0, None
-        for where, event in self.archive.records("events.ndjson", "roulette-events"):
-            try:
-                life, kind = (event["process"], event["boot"]), event["event"]
-                defect = ""
-                if integer(event, "seq") != numbers.get(life, 0) + 1:
-                    defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
-                elif integer(event, "t_us") < last:
-                    defect = "it is not in chronological order"
-                elif kind in FAILED_STEPS:
-                    defect = "the tool could not carry out a step of a fault (%s)" % kind
-                elif kind not in EVENTS and kind not in self.MORE_EVENTS:
-                    defect = "unknown event %s" % kind
-                elif kind in TOOLS_OWN and not life[0].startswith("tool-"):
-                    defect = "%s may not be logged by %s" % (kind, life[0])
-                numbers[life], last = event["seq"], event["t_us"]
-                if kind == "started":
-                    started.add(life)
-                self.keep(where, kind, event)
-            except MISREAD as error:
-                raise Unreadable("%s: %r" % (where, error))
-            if defect:
-                self.defects["events"].append("%s: %s" % (where, defect))
-        for life in sorted(set(numbers) - started):
-            if life[0] != "tool-0":
-                self.defects["events"].append("events.ndjson: %s wrote events, but never `started`"
-                                              % life[0])
-        for name in sorted(self.witnesses() - {life[0] for life in numbers}):
-            self.defects["events"].append("events.ndjson: %s wrote no event" % name)
-
-    def keep(self, where, kind, event):
-        if kind == "spawned":
-            self.spawned.add(event["name"])
-            if re.match(r"signer-\d+\Z", event["name"]):
-                self.signers = max(self.signers, int(event["name"][7:]) + 1)
-        if kind in INTERACTIVE_EVENTS and not self.interactive:
-            raise ValueError("%s in a run of scheme %s" % (kind, self.scheme))
-        if self.interactive:
-            kind = as_failed_check(kind, event)
-        if kind not in EVENTS_KEPT or kind == "signer_refused" and \
-                event.get("reason") != "check-failed":
-            return
-        if kind == "round_computed":
-            validate_round(event)
-        event.pop("wall_us", None)
-        event["where"] = where
-        if kind == "node_height" and event.get("why") == "export":
-            self.chain_end = event["hash"]
-        if kind == "broadcast":
-            hash(event["hex"])  # refuses a list or an object
-        self.events[kind].append(event)
-
-    def load_journals(self):
-        key = None
-        for i in range(self.signers):
-            journal = self.journals["signer-%d" % i] = Journal("signer-%d" % i)
-            journal.read(self.archive, "state/signer-%d.ndjson" % i)
-            if not journal.threshold_key or key not in (None, journal.threshold_key):
-                raise Unreadable("state/signer-%d.ndjson: its threshold key is missing or differs "
-                                 "from that of the other journals" % i)
-            key = journal.threshold_key
-            for fault in self.faults:
-                if fault["recover"] in ("wiped", "rolled-back", "renewed") and \
-                        fault["victim"] == journal.signer and \
-                        fault.get("restarted_us") is not None:
-                    before = Journal(journal.signer)
-                    before.read(self.archive, "state/signer-%d.before-%d.ndjson" %
-                                (i, fault["fault_id"]))
-                    journal.join(before, fault["restarted_us"], fault["recover"] == "renewed")
-        raw = bytes.fromhex(key)
-        if self.ecdsa:
-            self.wallet_key, self.curve = raw, Curve(decompress(raw))
-            self.wallet = b"\x00\x14" + hash160(raw)
-        else:
-            self.wallet_key = taproot_output(raw)
-            self.curve = Curve(lift_x(int.from_bytes(self.wallet_key, "big")))
-            self.wallet = b"\x51\x20" + self.wallet_key
-
-    def load_chain(self):
-        for where, record in self.archive.records("state/chain.ndjson", "roulette-chain"):
-            try:
-                self.chain.take(where, record)
-            except MISREAD as error:
-                raise Unreadable("%s: %s" % (where, error))
-        if not self.chain.hashes or self.chain.hashes[-1] != self.chain_end:
-            raise Unreadable("state/chain.ndjson: it does not end with the tip that the tool saw")
-
-    def load_replicas(self):
-        names = sorted(name for name in self.archive.files
-                       if re.match(r"state/ledger-\d+\.ndjson\Z", name))
-        lost = {fault["victim"] for fault in self.faults
-                if fault.get("fired") and fault["recover"] == "none"}
-        for name in sorted(name for name in self.spawned - lost if name.startswith("ledger-")):
-            if "state/%s.ndjson" % name not in names:
-                self.defects["replicas"].append("state/%s.ndjson is missing" % name)
-        originals = {}
-        for name in names:
-            digest = self.archive.sha256(name)
-            if digest in originals:
-                self.replicas.append(originals[digest].twin(name))
-                continue
-            replica = Replica(name[6:-7])
-            self.replicas.append(replica)
-            try:
-                replica.read(self, name)
-                if not replica.base:
-                    originals[digest] = replica
-            except Unreadable as error:
-                if replica.name not in lost:
-                    self.defects["replicas"].append(str(error))
-        for replica in sorted((r for r in self.replicas if r.base), key=lambda r: r.base):
-            donor = next((r for r in self.replicas if r is not replica and r.whole and
-                          r.first == 1 and r.last >= replica.base), None)
-            if donor is None:
-                replica.whole = False
-                raise Unreadable("state/%s.ndjson: no record holds what came before its base" %
-                                 replica.name)
-            replica.borrow(donor)
-
-    def load_transactions(self):
-        for where, record in self.archive.records("state/transactions.ndjson",
-                                                  "roulette-transactions"):
-            record["where"] = where
-            for name in ("withdrawal_id", "idempotency_key", "address", "txid", "hex"):
-                text(record, name)
-            integer(record, "amount_sat")
-            self.transactions.append(record)
-
-    def load_journal_json(self):
-        self.journal = self.archive.json("journal.json")
-        if self.journal["format"] != "roulette-run" or \
-                self.journal["version"] not in RECORDED_UNDER:
-            raise Unreadable("journal.json: not roulette-run of version 2 to 4")
-        self.interrupted = self.journal["interrupted"] is True
-        for name, digest in self.journal["records"].items():
-            if is_dropping(name):
-                continue
-            if name not in self.archive.files:
-                raise Unreadable("journal.json: it lists %s, which is missing" % name)
-            if self.archive.sha256(name) != digest:
-                raise Unreadable("journal.json: %s was changed after the run" % name)
-        for name in self.archive.files:
-            if (name.startswith("state/") or name in ("environment.json", AUDIT)) and \
-                    name not in self.journal["records"]:
-                raise Unreadable("journal.json: %s was added after the run" % name)
-
-    # ---- what several checks need ----
-    @remembered
-    def settle_depth(self):
-        for replica in self.replicas:
-            if replica.commands and replica.commands[0]["command"] == "genesis":
-                return max(1, replica.commands[0].get("settle_depth", 3))
-        return 3
-
-    @remembered
-    def ordered(self) -> Table[bytes, str]:
-        """script -> key, once the history is loaded."""
-        return Table((key.script, key.key) for key in self.keys.values())
-
-    @remembered
-    def payments(self):
-        """key -> outputs of the chain to its script, whoever pays them."""
-        asked = self.ordered()
-        return Groups((asked[script], Paid(tx.txid, vout, amount, tx.height, tx.where))
-                      for tx in self.chain.order for vout, (amount, script) in enumerate(tx.outputs)
-                      if script in asked)
-
-    @remembered
-    def wallet_spends(self) -> Spool[Transaction]:
-        return Spool(filter(self.spends_wallet, self.chain.order))
-
-    @remembered
-    def by_time(self, kind: str) -> Sorted[Record]:
-        return Sorted(self.events[kind], operator.itemgetter("t_us"))
-
-    @remembered
-    def by_fault(self) -> Groups[object, Record]:
-        return Groups((as_key(event.get("fault_id")), event) for event in self.events["fault"])
-
-    def moments(self, fault: Fault, moment: str) -> List[int]:
-        """When the tool logged this moment of a fault."""
-        return [event["t_us"] for event in self.by_fault()[fault["fault_id"]]
-                if event.get("name") == fault["victim"] and event.get("moment") == moment]
-
-    def depth(self, height):
-        return len(self.chain.hashes) - height
-
-    def spends_wallet(self, tx):
-        if tx.coinbase:
-            return False
-        outputs = [self.chain.output(outpoint) for outpoint, _, _, _ in tx.inputs]
-        return any(output is not None and output[1] == self.wallet for output in outputs)
-
-    @remembered
-    def lasting_loss(self):
-        gone = {fault["victim"] for fault in self.faults if fault.get("fired") and (
-            fault["recover"] == "none" or
-            fault["role"] == "signer" and fault["recover"] in ("wiped", "rolled-back"))}
-        gone = [name for name in gone if name.startswith("signer-")]
-        return len(gone) + self.threshold > self.signers
-
-    def signed_commands(self, replica):
-        return (c for c in replica.commands
-                if c["command"] == "signed" and c["outcome"] == "applied")
-
-
-# ---- verifier/own_delays.py ----------------------------------------------------------------------
-# The time that the tool and its machine took from a run: `stalls` and `holds` of its phases.
-
-class OwnDelay(NamedTuple):
-    start: int
-    end: int
-    lost: int
-    cause: str
-
-
-def own_delays_in(phase: Record, name: str) -> List[OwnDelay]:
-    return [OwnDelay(integer(one, "from_us"), integer(one, "to_us"), integer(one, "lost_us"),
-                     text(one, "cause")) for one in phase.get(name) or []]
-
-
-class DelayLog:
-    def __init__(self, delays: Iterable[OwnDelay]) -> None:
-        self.delays = sorted(delays, key=first_of)
-        self.starts = [one.start for one in self.delays]
-        self.ends = list(itertools.accumulate((one.end for one in self.delays), max))
-
-    def touching(self, start: float, end: float) -> List[OwnDelay]:
-        return self.delays[bisect.bisect_left(self.ends, start):
-                           bisect.bisect_right(self.starts, end)]
-
-    def at_most(self, start: float, end: float) -> float:
-        """Stalls of different causes may overlap."""
-        lost, covered, rest = 0.0, 0.0, start
-        for one in self.touching(start, end):
-            covered += max(0, min(one.end, end) - max(one.start, rest))
-            rest = max(rest, one.end)
-            lost += min(one.lost, max(0, min(one.end, end) - max(one.start, start)), covered - lost)
-        return lost
-
-    def at_least(self, cause: str, start: float, end: float) -> float:
-        lost, rest = 0.0, start
-        for one in self.touching(start, end):
-            if one.cause == cause:
-                free = max(0, one.end - one.start - one.lost)
-                lost += max(0, min(one.end, end) - max(one.start, rest) - free)
-                rest = max(rest, one.end)
-        return lost
-
-
-class DisjointSpans:
-    """Spans of time, joined where they touch."""
-
-    def __init__(self, spans: Iterable[Span]) -> None:
-        self.spans: List[Tuple[float, float]] = []
-        for start, end in sorted(spans):
-            if self.spans and self.spans[-1][1] >= start:
-                start, earlier_end = self.spans.pop()
-                end = max(end, earlier_end)
-            self.spans.append((start, end))
-        self.starts, self.ends = [one[0] for one in self.spans], [one[1] for one in self.spans]
-
-    def within(self, start: float, end: float) -> List[Span]:
-        return [(max(since, start), min(until, end)) for since, until in
-                self.spans[bisect.bisect_left(self.ends, start):
-                           bisect.bisect_left(self.starts, end)]]
-
-
-# ---- verifier/deadlines.py -----------------------------------------------------------------------
-# Who is to blame for a missed deadline. A stall only ever turns a violation into a doubt.
-COST_OF_STALL, BACKLOG_US = 4, 30000000  # see chaos/judge/deadlines.cpp
-RECENT_SIGNING_US = 10000000
-
-
-class Deadlines:
-    def __init__(self, run: Run) -> None:
-        self.phases: Dict[str, int] = {}
-        stalls: List[OwnDelay] = []
-        holds: List[OwnDelay] = []
-        if run.rules >= CLAIM_RULES and not run.defects["events"]:
-            for _, event in run.archive.records("events.ndjson", "roulette-events"):
-                if event["event"] == "phase":
-                    self.phases.setdefault(event["name"], integer(event, "t_us"))
-                    stalls += own_delays_in(event, "stalls")
-                    holds += own_delays_in(event, "holds")
-        self.stalls, self.holds = DelayLog(stalls), DelayLog(holds)
-
-    def stalled(self, start: float, end: float) -> float:
-        start = max(start, self.phases.get("undisturbed", 0))
-        return self.stalls.at_most(start, end) if start < end else 0
-
-    def is_in_doubt(self, start: float, end: float, overrun: float) -> bool:
-        cost = COST_OF_STALL * self.stalled(start, end) + self.stalled(start - BACKLOG_US, start)
-        return cost > 0 and cost >= overrun
-
-    def held(self, start: float, end: float) -> float:
-        return max(self.holds.at_least(cause, start, end)
-                   for cause in ("blocks", "message", "call"))
-
-
-@remembered
-def deadlines_of(run: Run) -> Deadlines:
-    return Deadlines(run)
-
-
-@remembered
-def ended_with_backlog(run: Run) -> bool:
-    """Whether unfinished withdrawals of the cluster may only have been waiting for their turn."""
-    deadlines = deadlines_of(run)
-    if not {"drain", "settle"} <= set(deadlines.phases):
-        return False
-    start, end = deadlines.phases["drain"], deadlines.phases["settle"]
-    recently = max(start + RECENT_SIGNING_US, end - RECENT_SIGNING_US)
-    return deadlines.is_in_doubt(start, end, end - start) or \
-        run.by_time("aggregated").count_between(recently, end) > 0
-
-
-def backlog_excuses(run: Run, doubts: List[str]) -> bool:
-    """For an unfinished withdrawal. If so, the doubt takes the place of its violation."""
-    doubt = "the run ended with withdrawals in the queue"
-    if ended_with_backlog(run) and doubt not in doubts:
-        doubts.append(doubt)
-    return ended_with_backlog(run)
-
-
-# ---- verifier/cluster_check.py -------------------------------------------------------------------
-# The result of one of the cluster's invariants, and its comparison with verdict.json.
-
-class Check:
-    def __init__(self, run, name, *sources):
-        self.run, self.name, self.checked = run, name, 0
-        self.violations, self.more = [], 0
-        self.open = [text for source in sources for text in run.defects[source]]
-
-    def violate(self, where, what):
-        if len(self.violations) < MOST_LISTED:
-            self.violations.append("%s: %s: %s" % (self.name, where, what))
-        else:
-            self.more += 1
-
-    def distinct(self, replicas: Iterable[Replica], recount: bool = True) -> Iterator[Replica]:
-        """Leaves out a replica with the same bytes as one in which the caller's loop found nothing.
-        With `recount`, the comparisons of that one count for both."""
-        clean: Dict[str, int] = {}
-        for replica in replicas:
-            if replica.original in clean:
-                self.checked += clean[replica.original] * recount
-                continue
-            checked, found = self.checked, (len(self.violations), self.more, len(self.open))
-            yield replica
-            if found == (len(self.violations), self.more, len(self.open)):
-                clean[replica.original] = self.checked - checked
-
-
-def compare(check, stated, word, report):
-    """What was found here against what verdict.json says of the same invariant, and of the run."""
-    admitted = stated == "fail" or stated == "inconclusive" and word != "pass"
-    for text_ in check.violations:
-        if not admitted:
-            report.find("%s, yet verdict.json says %s" % (text_, stated))
-        else:
-            report.violations.append(text_)
-    if check.more:
-        report.violations.append("%s: %d more" % (check.name, check.more))
-    if check.open and not check.violations:
-        if stated == "pass":
-            report.find("%s: verdict.json says pass, but it cannot be judged: %s" %
-                        (check.name, check.open[0]))
-        report.unchecked.append("%s (%s)" % (check.name, check.open[0]))
-    elif stated == "fail" and not check.violations:
-        report.find("%s: verdict.json says fail, but no record violates it" % check.name)
-    elif stated == "pass" and check.checked == 0:
-        report.find("%s: verdict.json says pass, but there was nothing to check" % check.name)
-    report.count(check.name, check.checked)
-
-
-# ---- verifier/cluster_payments.py ----------------------------------------------------------------
-# The built-in cluster pays each accepted withdrawal exactly once.
-
-@remembered
-def what_was_told(run):
-    """key -> where the first acceptance is, and where the first final refusal."""
-    accepted, refused = Table(), Table()
-    for op in run.operations.values():
-        if op.status is None or op.intent == "conflict":
-            continue
-        if op.ok and op.state != "rejected":
-            accepted.setdefault(op.key, op.answer_where)
-        elif op.ok or (op.intent not in GETS and 400 <= op.status < 500 and op.status != 429):
-            refused.setdefault(op.key, op.answer_where)
-    return accepted, refused
-
-
-def no_duplicate_payment(run):
-    check = Check(run, "no-duplicate-payment", "history", "chain", "journals")
-    if check.open:
-        return check
-    accepted, refused = what_was_told(run)
-    for name, paid in run.payments().items():
-        key = run.keys[name]
-        for again in paid[1:]:
-            check.violate(again.where, "key %s is paid again by %s:%d (first at %s)" %
-                          (name, again.txid, again.vout, paid[0].where))
-        for one in paid:
-            check.checked += 1
-            if one.amount != key.amount:
-                check.violate(one.where, "key %s is paid %d sat by %s, but asked for %d (%s)" %
-                              (name, one.amount, one.txid, key.amount, key.where))
-            if name in refused and name not in accepted:
-                check.violate(one.where, "key %s was refused (%s), yet %s pays it" %
-                              (name, refused[name], one.txid))
-    orders, payments = Table(), run.payments()
-    for name, key in run.keys.items():
-        orders[name] = orders.get(key.replaces, name)
-    paid_orders = Groups((order, paid.where) for name, order in orders.items()
-                         for paid in payments[name][:1])
-    twice = Table((order, paid) for order, paid in paid_orders.items() if len(paid) > 1)
-    for order, paid in twice.items():
-        if not run.expects_duplicate:
-            check.violate(paid[-1], "the order of key %s is paid %d times" % (order, len(paid)))
-    if run.expects_duplicate and not twice:
-        check.open.append("expect: duplicate, but no order was paid twice")
-    for tx in run.wallet_spends():
-        for vout, (amount, script) in enumerate(tx.outputs):
-            if script != run.wallet and script not in run.ordered():
-                check.violate(tx.where, "%s:%d pays %d sat to a script that no client asked for" %
-                              (tx.txid, vout, amount))
-    return check
-
-
-def no_lost_withdrawal(run):
-    check = Check(run, "no-lost-withdrawal", "history", "chain", "faults", "replicas")
-    if check.open:
-        return check
-    if run.interrupted:
-        check.open.append("the run was interrupted")
-    rows, payments, (accepted, _) = Table(), run.payments(), what_was_told(run)
-    for replica in check.distinct(sorted(run.replicas, key=lambda replica: not replica.closed)):
-        for row in replica.rows:
-            rows.setdefault(row["key"], only(row, "state", "where"))
-    for name, key in run.keys.items():
-        row, answer = rows.get(name), accepted.get(name)
-        known = row is not None and row["state"] != "rejected"
-        if answer is None and not known:
-            continue
-        check.checked += 1
-        where = answer or row["where"]
-        if answer and row is None:
-            check.violate(where, "key %s was acknowledged, but no replica knows it" % name)
-        elif answer and not known:
-            check.violate(where, "key %s was acknowledged, but the ledger rejected it" % name)
-        elif not any(paid.amount == key.amount and run.depth(paid.height) >= run.settle_depth()
-                     for paid in payments[name]):
-            if not (run.lasting_loss() or run.interrupted or
-                    row["state"] != "settled" and backlog_excuses(run, check.open)):
-                check.violate(where, "key %s was accepted, but no output of %d sat pays it at "
-                              "settle depth" % (name, key.amount))
-    return check
-
-
-# ---- verifier/cluster_transactions.py ------------------------------------------------------------
-# The cluster's transactions are complete, requested, validly signed and free of conflicts.
-
-class PartialTransactions:
-    """Bytes on the chain = bytes in every replica = bytes handed out = bytes sent."""
-
-    def __init__(self, run):
-        self.run, self.bytes, self.in_ledger = run, Table(), Table()
-        self.check = Check(run, "no-partial-transaction", "history", "events", "faults", "chain",
-                           "transactions", "replicas")
-
-    def judge(self):
-        run, check = self.run, self.check
-        if check.open:
-            return check
-        if run.interrupted:
-            check.open.append("the run was interrupted")
-        for replica in check.distinct(run.replicas):
-            self.reservations(replica)
-            for row in replica.rows:
-                self.row(replica, row)
-        for record in run.transactions:
-            self.equal(record["txid"], record["hex"], record["where"], "transactions.ndjson")
-        self.handed_out()
-        sent = Table()
-        for event in run.events["broadcast"]:
-            sent.add(event["txid"])
-            self.equal(event["txid"], event["hex"], event["where"], event["process"] + " sent")
-        for tx in run.chain.order:
-            if tx.txid in self.in_ledger or any(to in run.ordered() for _, to in tx.outputs):
-                self.equal(tx.txid, tx.raw.hex(), tx.where, "the chain")
-            if tx.txid in self.in_ledger and tx.txid not in sent:
-                check.violate(tx.where, "no coordinator logged that it sent " + tx.txid)
-        return check
-
-    def equal(self, txid, hex_, where, who):
-        self.check.checked += 1
-        known = self.bytes.setdefault(txid, (hex_, where))
-        if txid not in self.in_ledger:
-            self.check.violate(where, "%s: transaction %s, of which the ledger holds no bytes" %
-                               (who, txid))
-        if known[0] != hex_:
-            self.check.violate(where, "%s: the bytes of %s differ from %s" % (who, txid, known[1]))
-
-    def reservations(self, replica):
-        spent = Table()
-        for row in replica.rows:
-            if row["unsigned_tx"]:
-                tx = self.run.parse(row["unsigned_tx"])
-                if isinstance(tx, str):
-                    self.check.violate(row["where"], "the template " + tx)
-                else:
-                    spent[row["withdrawal_id"]] = {outpoint for outpoint, _, _, _ in tx.inputs}
-        reserved = Table()
-        for one in replica.reservations:
-            self.check.checked += 1
-            reserved.add((one["withdrawal_id"], one["outpoint"]))
-            if one["outpoint"] not in spent.get(one["withdrawal_id"], ()):
-                self.check.violate(one["where"], "%s is reserved for %s, which does not spend it"
-                                   % (one["outpoint"], one["withdrawal_id"]))
-        for name, outpoints in spent.items():
-            for outpoint in sorted(one for one in outpoints if (name, one) not in reserved):
-                self.check.violate("state/%s.ndjson" % replica.name, "withdrawal %s spends %s, "
-                                   "which is not reserved for it" % (name, outpoint))
-
-    def row(self, replica, row):
-        run, check = self.run, self.check
-        check.checked += 1
-        if replica.closed and row["state"] not in ("settled", "rejected") and \
-                not (run.lasting_loss() or run.interrupted or backlog_excuses(run, check.open)):
-            check.violate(row["where"], "withdrawal %s is stuck in state %s" %
-                          (row["withdrawal_id"], row["state"]))
-        if not row["signed_tx"]:
-            if row["state"] in STATES[2:]:
-                check.violate(row["where"], "withdrawal %s is %s without signed bytes" %
-                              (row["withdrawal_id"], row["state"]))
-            return
-        tx = run.parse(row["signed_tx"])
-        if isinstance(tx, str):
-            return check.violate(row["where"], "the signed bytes " + tx)
-        if tx.stripped.hex() != row["unsigned_tx"] or tx.txid != row["txid"]:
-            check.violate(row["where"], "withdrawal %s has a signed transaction that differs from "
-                          "its template" % row["withdrawal_id"])
-        self.in_ledger.add(row["txid"])
-        self.equal(row["txid"], row["signed_tx"], row["where"], replica.name)
-
-    def handed_out(self):
-        run, seen = self.run, Table()
-        rows = Table((row["withdrawal_id"], row) for row in run.reference.rows)
-        for record in run.transactions:
-            row = rows.get(record["withdrawal_id"])
-            if row is None or record["withdrawal_id"] in seen:
-                self.check.violate(record["where"], "withdrawal %s is in no replica, or is listed "
-                                   "twice" % record["withdrawal_id"])
-                continue
-            seen.add(record["withdrawal_id"])
-            same = (record["idempotency_key"], record["amount_sat"], record["txid"],
-                    record["hex"]) == (row["key"], row["amount_sat"], row["txid"],
-                                       row["signed_tx"])
-            try:
-                same = same and script_of_address(record["address"]).hex() == row["script"]
-            except MISREAD:
-                same = False
-            if not same:
-                self.check.violate(record["where"], "withdrawal %s differs from %s" %
-                                   (record["withdrawal_id"], row["where"]))
-            self.prevouts(record)
-        for row in rows.values():
-            if row["signed_tx"] and row["withdrawal_id"] not in seen:
-                self.check.violate(row["where"], "withdrawal %s is signed, but is missing from "
-                                   "transactions.ndjson" % row["withdrawal_id"])
-
-    def prevouts(self, record):
-        tx, told = self.run.parse(record["hex"]), record["prevouts"]
-        same = not isinstance(tx, str) and len(tx.inputs) == len(told)
-        for i in range(len(told) if same else 0):
-            outpoint = "%s:%d" % (told[i]["txid"], told[i]["vout"])
-            same = same and outpoint == tx.inputs[i][0]
-            real = self.run.chain.output(outpoint) if same else None
-            if real:
-                same = real == (told[i]["amount_sat"], bytes.fromhex(told[i]["script"]))
-        if not same:
-            self.check.violate(record["where"], "withdrawal %s lists prevouts that its transaction "
-                               "does not spend" % record["withdrawal_id"])
-
-
-class Policy:
-    """What was signed is what was planned and asked for; and every signature that anybody showed
-    verifies under the wallet's key for the true prevouts.
-
-    Without `results` it only collects the signatures in `assumed`, and takes each for valid."""
-
-    def __init__(self, run, results=None):
-        self.run, self.good, self.seen, self.known = run, Table(), Table(), Table()
-        self.requests, self.hashes, self.most_fee = Table(), Table(), 10_000
-        self.results, self.assumed, self.clean_records = results, Spool(), Table()
-        self.check = Check(run, "signing-policy-respected", "history", "events", "faults", "chain",
-                           "transactions", "journals", "replicas")
-
-    def judge(self):
-        run, check = self.run, self.check
-        if check.open:
-            return check
-        form = "ecdsa" if run.ecdsa else "bip340"
-        for replica in run.replicas:
-            genesis = replica.commands[0] if replica.commands else {}
-            told = (genesis.get("signature_form"), genesis.get("wallet_output_key"),
-                    genesis.get("wallet_script"))
-            if told[:2] != (form, run.wallet_key.hex()) or \
-                    told[2] not in (None, run.wallet.hex()):
-                check.violate("state/%s.ndjson" % replica.name, "the key or signature form of its "
-                              "genesis differs from the signers' journals")
-            self.most_fee = genesis.get("withdrawal_fee_sat", self.most_fee)
-            for row in replica.rows if replica.original == replica.name else ():
-                if row["unsigned_tx"]:
-                    self.known.setdefault(row["txid"], row)
-        for journal in run.journals.values():
-            for record in journal.records:
-                self.record_once(record, "%s signed %s" % (journal.signer, record["txid"]))
-        self.signed_again()
-        for replica in check.distinct(run.replicas, recount=False):
-            for row in replica.rows:
-                self.transaction(row["txid"], row["signed_tx"], row["where"])
-            for command in run.signed_commands(replica):
-                self.listed(command["txid"], command["signatures"], command["where"])
-        for record in run.transactions:
-            self.transaction(record["txid"], record["hex"], record["where"])
-        for event in run.events["broadcast"]:
-            self.transaction(event["txid"], event["hex"], event["where"])
-        for event in run.events["aggregated"]:
-            self.listed(event["txid"], event["signatures"], event["where"])
-        if run.scheme in ONE_SIGNER:  # in one round a share is the signature, used or not
-            for event in itertools.chain(run.events["share_released"],
-                                         run.events["share_received"]):
-                self.listed(event["txid"], [self.signature(one) for one in event["shares"]],
-                            event["where"])
-        for tx in run.wallet_spends():
-            self.transaction(tx.txid, tx.raw.hex(), tx.where)
-        return check
-
-    def is_signed(self, by: str, message: bytes, signature: bytes) -> bool:
-        if self.results is not None:
-            return self.results[by, message, signature]
-        self.assumed.append((by, message, signature))
-        return True
-
-    def template(self, txid: str) -> Any:
-        row = self.known.get(txid)
-        return row and self.run.parse(row["unsigned_tx"])
-
-    def record_once(self, record: Dict[str, Any], name: str) -> None:
-        """Several signers record the same facts. Only a violation has to name each of them."""
-        facts = (record["txid"], record["withdrawal_id"], record["payload_digest"],
-                 len(record["nonces"]), *((one["outpoint"], one["amount_sat"], one["script"])
-                                          for one in record["inputs"]))
-        check = self.check
-        check.checked += 1
-        if facts not in self.clean_records:
-            before = len(check.violations) + check.more
-            self.record(record, name)
-            if len(check.violations) + check.more == before:
-                self.clean_records.add(facts)
-
-    def signature(self, share):
-        """A token's share is r || s; the network takes the same two numbers as strict DER."""
-        if not self.run.ecdsa or len(share) != 128:
-            return share
-        r, s = int(share[:64], 16), int(share[64:], 16)
-        body = b""
-        for number in (r, s):
-            if not 0 < number < N:
-                return share
-            digits = number.to_bytes(number.bit_length() // 8 + 1, "big")
-            body += bytes([2, len(digits)]) + digits
-        return (bytes([0x30, len(body)]) + body).hex()
-
-    def record(self, record, name):
-        check, where, tx = self.check, record["where"], self.template(record["txid"])
-        if not isinstance(tx, Transaction) or tx.txid != record["txid"]:
-            return check.violate(where, name + ", which no replica planned")
-        row = self.known[record["txid"]]
-        if (row["withdrawal_id"], row["payload_digest"]) != \
-                (record["withdrawal_id"], record["payload_digest"]):
-            check.violate(where, name + " for another withdrawal or payload than the ledger's")
-        prevouts = [self.output(outpoint) for outpoint, _, _, _ in tx.inputs]
-        told = [(one["outpoint"], (one["amount_sat"], bytes.fromhex(one["script"])))
-                for one in record["inputs"]]
-        if None in prevouts:
-            return check.violate(where, name + ", which spends what no transaction created")
-        if told != [(one[0], out) for one, out in zip(tx.inputs, prevouts)]:
-            check.violate(where, name + " with recorded inputs, amounts or scripts that differ "
-                          "from those it spends")
-        if len(record["nonces"]) != (0 if self.run.scheme in ONE_SIGNER else len(told)):
-            check.violate(where, name + " with %d nonces" % len(record["nonces"]))
-        return self.money(record, name, tx, row, prevouts)
-
-    def asked(self, record, name, row, key):
-        """The client's word, under the key that its own record names."""
-        if self.run.client is None:
-            return
-        client, cluster, _ = self.run.client
-        if key.key not in self.requests:
-            said = canonical(b"roulette/payment-request/1", cluster.encode(), client.encode(),
-                             key.key.encode(), key.account.encode(), key.script) + \
-                key.amount.to_bytes(8, "big", signed=True)
-            self.requests[key.key] = row.get("client") == client and self.is_signed(
-                "client", said, bytes.fromhex(row.get("client_signature") or ""))
-        if not self.requests[key.key]:
-            self.check.violate(record["where"], name + " for a request that bears no signature of "
-                               "client '%s'" % client)
-        tagged = canonical(b"roulette/withdrawal-id", key.key.encode())
-        if record["withdrawal_id"] != sha256(tagged).hex()[:32]:
-            self.check.violate(record["where"], name + " for a withdrawal that does not belong to "
-                               "its key")
-
-    def money(self, record, name, tx, row, prevouts):
-        """One output to the client, the rest back to the wallet, a fee within bounds."""
-        check, where, key = self.check, record["where"], self.run.keys.get(row["key"])
-        if key is None:
-            return check.violate(where, name + " for a key that no client made")
-        self.asked(record, name, row, key)
-        change = [amount for amount, script in tx.outputs if script == self.run.wallet]
-        paid = [amount for amount, script in tx.outputs if script == key.script]
-        if paid != [key.amount] or len(change) > 1 or len(paid + change) != len(tx.outputs):
-            check.violate(where, "%s with other outputs than %d sat to its client and change" %
-                          (name, key.amount))
-        fee = sum(amount for amount, _ in prevouts) - sum(amount for amount, _ in tx.outputs)
-        # BIP 141: four times the bytes, and the marker, the flag and the widest witness once.
-        witness = 1 + 74 + 34 if self.run.ecdsa else 1 + 65
-        least = -(-(4 * len(tx.stripped) + 2 + len(tx.inputs) * witness) // 4)
-        if not least <= fee <= self.most_fee or fee != row.get("fee_sat"):
-            check.violate(where, "%s with a fee of %d sat, outside %d..%d or not %s as its row says"
-                          % (name, fee, least, self.most_fee, row.get("fee_sat")))
-        if any(script != self.run.wallet for _, script in prevouts):
-            check.violate(where, name + " spending a coin that is not the wallet's")
-        return None
-
-    def signed_again(self):
-        """Who has the bytes sends them and signs no more."""
-        had = Table()
-        for kind in ("signed_applied", "broadcast"):
-            for event in self.run.events[kind]:
-                session = (event["boot"], event["withdrawal_id"])
-                had[session] = min(event["t_us"], had.get(session, event["t_us"]))
-        for event in self.run.events["session_opened"]:
-            if event["t_us"] > had.get((event["boot"], event["withdrawal_id"]), event["t_us"]):
-                self.check.violate(event["where"], "%s opened a session for withdrawal %s, which "
-                                   "it knew to be "
-                                   "signed" % (event["process"], event["withdrawal_id"]))
-
-    def output(self, outpoint):
-        """From the chain; from another template only where that one never came into the chain."""
-        found, (txid, vout) = self.run.chain.output(outpoint), outpoint.split(":")
-        if found is None and txid not in self.run.chain.transactions:
-            template = self.template(txid)
-            if isinstance(template, Transaction) and int(vout) < len(template.outputs):
-                found = template.outputs[int(vout)]
-        return found
-
-    def sighashes(self, tx):
-        prevouts = [self.output(outpoint) for outpoint, _, _, _ in tx.inputs]
-        if not all(out is not None and out[1] == self.run.wallet for out in prevouts):
-            return None
-        return tx.segwit_sighashes(prevouts) if self.run.ecdsa else tx.taproot_sighashes(prevouts)
-
-    def transaction(self, txid, hex_, where):
-        if not hex_ or not self.seen.add(hex_):
-            return None
-        tx = self.run.parse(hex_)
-        if isinstance(tx, str):
-            return self.check.violate(where, "signed bytes: " + tx)
-        if tx.txid != txid:
-            return self.check.violate(where, "these bytes are transaction %s, not %s" %
-                                      (tx.txid, txid))
-        signatures = []
-        for (_, _, script_sig, _), witness in zip(tx.inputs, tx.witness):
-            if self.run.ecdsa:
-                right = len(witness) == 2 and witness[1] == self.run.wallet_key and \
-                    witness[0][-1:] == b"\x01"
-                witness = [witness[0][:-1]] if right else witness
-            else:
-                right = len(witness) == 1 and len(witness[0]) == 64
-            if not right or script_sig:
-                return self.check.violate(where, txid + " has a witness that is not the wallet's")
-            signatures.append(witness[0].hex())
-        self.known.setdefault(txid, {"unsigned_tx": hex_})
-        return self.listed(txid, signatures, where)
-
-    def listed(self, txid, signatures, where):
-        if txid not in self.hashes:
-            tx = self.template(txid)
-            if not isinstance(tx, Transaction):
-                return self.check.violate(where, "%s is signed, but no replica planned it" % txid)
-            self.hashes[txid] = self.sighashes(tx)
-        hashes = self.hashes[txid]
-        if hashes is None:
-            return self.check.violate(where, txid + " spends a coin that is not the wallet's, or "
-                                      "that does not exist")
-        if len(hashes) != len(signatures):
-            return self.check.violate(where, "%s has %d inputs, but %d signatures" %
-                                      (txid, len(hashes), len(signatures)))
-        for i, (hash_, signature) in enumerate(zip(hashes, signatures)):
-            if not self.good.add((txid, i, signature)):
-                continue
-            self.check.checked += 1
-            try:
-                right = self.is_signed("wallet", hash_, bytes.fromhex(signature))
-            except ValueError:
-                right = False
-            if not right:
-                self.check.violate(where, "the signature of input %d of %s does not verify under "
-                                   "the wallet's key" % (i, txid))
-        return None
-
-
-class Idempotency:
-    """A key is one payload, one withdrawal, one transaction, whoever is asked and how often."""
-
-    def __init__(self, run):
-        self.run, self.known = run, Table()
-        self.check = Check(run, "idempotency-key-respected", "history", "events", "faults",
-                           "replicas")
-
-    def judge(self):
-        run = self.run
-        if self.check.open:
-            return self.check
-        asked = Table()
-        for op in run.operations.values():
-            if op.status is not None and op.status < 500:
-                self.answer(op)
-                self.check.checked += op.ok and op.intent != "conflict" and not asked.add(op.key)
-        for replica in self.check.distinct(run.replicas):
-            self.rows(replica)
-            self.commands(replica)
-        self.answers_told()
-        return self.check
-
-    def agree(self, what, key, value, where):
-        if value:
-            known = self.known.setdefault((what, key), (value, where))
-            if known[0] != value:
-                self.check.violate(where, "key %s has %s %s here, but %s at %s" %
-                                   (key, what, value, known[0], known[1]))
-
-    def answer(self, op):
-        check, key, where = self.check, self.run.keys[op.key], op.answer_where
-        if op.intent == "conflict":
-            check.checked += 1
-            if op.status != 422:
-                check.violate(where, "key %s was sent with another payload and answered with %d, "
-                              "not 422" % (op.key, op.status))
-            return
-        if op.intent not in GETS:
-            if op.payload != (key.account, key.address, key.amount):
-                check.violate(op.where, "key %s: the client itself sent another payload" % op.key)
-            if op.status == 422 and "withdrawal-rejected" not in op.problem:
-                check.violate(where, "key %s was sent again and refused with 422" % op.key)
-            elif op.ok and op.status != 202:
-                check.violate(where, "key %s is answered with %d, not 202" % (op.key, op.status))
-            elif op.status != 429:
-                self.agree("status", op.key, str(op.status), where)
-        if op.ok:
-            if not op.id:
-                check.violate(where, "key %s: an acceptance without an id" % op.key)
-            self.agree("id", op.key, op.id, where)
-            self.agree("txid", op.key, op.txid, where)
-
-    def rows(self, replica):
-        seen = Table()
-        for row in replica.rows:
-            name, key = row["key"], self.run.keys.get(row["key"])
-            if seen.setdefault(name, row["where"]) != row["where"]:
-                self.check.violate(row["where"], "key %s has a second withdrawal" % name)
-            self.agree("id", name, row["withdrawal_id"], row["where"])
-            self.agree("txid", name, row["txid"], row["where"])
-            if key is None:
-                self.check.violate(row["where"], "key %s was made by no client" % name)
-                continue
-            payload = len(key.account.encode()).to_bytes(4, "big") + key.account.encode()
-            payload += len(key.script).to_bytes(4, "big") + key.script
-            digest = sha256(payload + key.amount.to_bytes(8, "big")).hex()
-            if (row["account"], row["amount_sat"], row["script"], row["payload_digest"]) != \
-                    (key.account, key.amount, key.script.hex(), digest):
-                self.check.violate(row["where"], "key %s has a payload that differs from the "
-                                   "client's (%s)" % (name, key.where))
-
-    def commands(self, replica):
-        firsts = Table()
-        for command in replica.commands:
-            if command["command"] != "withdraw":
-                continue
-            name, outcome = command["key"], command["outcome"]
-            if name in firsts:
-                same = firsts[name] == command["payload_digest"]
-                due = {"duplicate"} if same else {"key-conflict"}
-            else:
-                due = {"applied", "rejected", "closed", "invalid", "ignored"}
-                if outcome in ("applied", "rejected"):
-                    firsts[name] = command["payload_digest"]
-            if outcome not in due:
-                self.check.violate(command["where"], "key %s was %s where only %s can be" %
-                                   (name, outcome, " or ".join(sorted(due))))
-
-    def answers_told(self):
-        """Each answer that the client got stands in its coordinator's log, once."""
-        def words(event):
-            return (event["process"], *(event.get(name) or "" for name in ("id", "state", "txid")))
-        events = Sorted(((event["t_us"], words(event), only(event, "status"))
-                         for event in self.run.events["answered"]), first_of)
-        used = bytearray(len(events))
-        answered = (op for op in self.run.operations.values() if op.status is not None)
-        for op in Sorted(answered, key=lambda op: op.ended):
-            stop = events.count_up_to(op.ended)
-            at = used.find(0, events.count_below(op.invoked), stop)
-            while at >= 0:
-                _, told, event = events[at]
-                if told[0] == op.coordinator and event["status"] == op.status and \
-                        told[1:] == (op.id, op.state, op.txid):
-                    used[at] = 1
-                    break
-                at = used.find(0, at + 1, stop)
-            else:
-                self.check.violate(op.answer_where, "op %d was answered with %d, but %s logged no "
-                                   "such response" % (op.number, op.status, op.coordinator))
-
-
-class Conflicts:
-    """Outpoint -> transaction and withdrawal -> transaction are functions over all records."""
-
-    def __init__(self, run):
-        self.run, self.bound = run, Table()
-        self.check = Check(run, "no-conflicting-signature", "events", "chain", "transactions",
-                           "faults", "journals", "replicas")
-
-    def judge(self):
-        run, check = self.run, self.check
-        if check.open:
-            return check
-        if not any(journal.records for journal in run.journals.values()):
-            check.open.append("no signer's journal holds a signing record")
-            return check
-        for journal in run.journals.values():
-            for record in journal.records:
-                self.bind("withdrawal", record["withdrawal_id"], record["txid"], record["where"])
-                for one in record["inputs"]:
-                    self.bind("outpoint", one["outpoint"], record["txid"], record["where"])
-        for replica in check.distinct(run.replicas):
-            self.replica(replica)
-        for record in run.transactions:
-            self.bind("withdrawal", record["withdrawal_id"], record["txid"], record["where"])
-            self.bytes(record["hex"], record["txid"], record["where"])
-        planned = Table((row["withdrawal_id"], row["txid"]) for row in run.reference.rows)
-        for kind in ("session_opened", "share_released", "share_received", "aggregated",
-                     "broadcast", "signed_applied", "broadcast_result"):
-            for event in run.events[kind]:
-                self.bind("withdrawal", event["withdrawal_id"], event["txid"], event["where"])
-                if planned.get(event["withdrawal_id"]) != event["txid"]:
-                    check.violate(event["where"], "%s logged %s for withdrawal %s with transaction "
-                                  "%s, which the ledger did not plan" %
-                                  (event["process"], kind, event["withdrawal_id"], event["txid"]))
-                if kind == "broadcast":
-                    self.bytes(event["hex"], event["txid"], event["where"])
-        for tx in run.chain.order:
-            for outpoint, _, _, _ in tx.inputs if not tx.coinbase else ():
-                output = run.chain.output(outpoint)
-                if output is not None and output[1] == run.wallet:
-                    self.bind("outpoint", outpoint, tx.txid, tx.where)
-        return check
-
-    def bind(self, what, thing, txid, where):
-        if thing and txid:
-            self.check.checked += 1
-            known = self.bound.setdefault((what, thing), (txid, where))
-            if known[0] != txid:
-                self.check.violate(where, "%s %s goes to %s here, but to %s at %s" %
-                                   (what, thing, txid, known[0], known[1]))
-
-    def bytes(self, hex_, claimed, where):
-        if not hex_:
-            return
-        tx = self.run.parse(hex_)
-        if isinstance(tx, str) or tx.txid != claimed:
-            return self.check.violate(where, "these bytes are not transaction %s" % claimed)
-        for outpoint, _, _, _ in tx.inputs:
-            self.bind("outpoint", outpoint, tx.txid, where)
-
-    def replica(self, replica):
-        txids = Table((row["withdrawal_id"], row["txid"]) for row in replica.rows)
-        for row in replica.rows:
-            self.bind("withdrawal", row["withdrawal_id"], row["txid"], row["where"])
-            self.bytes(row["unsigned_tx"], row["txid"], row["where"])
-            self.bytes(row["signed_tx"], row["txid"], row["where"])
-        for one in replica.reservations:
-            self.bind("outpoint", one["outpoint"], txids.get(one["withdrawal_id"]), one["where"])
-        for command in self.run.signed_commands(replica):
-            self.bind("withdrawal", command["withdrawal_id"], command["txid"], command["where"])
-
-
-# ---- verifier/ecdsa_invariants.py ----------------------------------------------------------------
-# The invariants of threshold ECDSA. A recorded nonce is the signer's own point, then the sum R.
-INTERACTIVE_INVARIANTS = ["signature-nonce-unique", "session-id-unique", "seeds-not-reused"]
-CHECKS_WITHOUT_SEEDS = ("request", "order", "seeds", "delivery", "seal", "session-id")
-FailedChecks = Table[Tuple[str, Optional[str]], Tuple[Optional[str], int]]
-# (signer, seed) -> boot, peer, seq
-SeedsMade = Table[Tuple[str, str], Tuple[str, Optional[str], int]]
-
-
-def second_rounds(run: Run) -> Iterator[Record]:
-    return (event for event in run.events["round_computed"] if event["round"] == 2)
-
-
-def sum_of_points(points: Iterable[str]) -> Optional[str]:
-    """All compressed, in hex. None if one is not a point, or the sum is the point at infinity."""
-    total = None
-    try:
-        for point in points:
-            x, y = decompress(bytes.fromhex(point))
-            total = jacobian_add(total, x, y, SECP256K1)
-    except ValueError:
-        return None
-    if total is None:
-        return None
-    x, y = to_affine([total])[0]
-    return "%02x%064x" % (2 + y % 2, x)
-
-
-def check_nonce_points(run: Run, check: Check) -> None:
-    uses: Table[str, Tuple[Tuple[Any, ...], str]] = Table()  # point -> its first use, and where
-    members: Table[Tuple[str, int, str], Tuple[str, ...]] = Table()
-    sums: Table[Tuple[str, int, str], Optional[str]] = Table()
-    for event in second_rounds(run):
-        for i, point in enumerate(event["nonces"]):
-            check.checked += 1
-            use = (event["process"], event["session_digest"], i, event["session_id"])
-            members[use[1:]] = members.get(use[1:], ()) + (point,)
-            first, where = uses.setdefault(point, (use, event["where"]))
-            if first != use:
-                check.violate(event["where"], "nonce %s.. of %s is used again (first at %s)" %
-                              (point[:20], event["process"], where))
-
-    def session_ids(signer: str, record: Record) -> Iterator[Tuple[int, str, str]]:
-        """For each input whose own point was logged: its number, the session id, and R."""
-        for i, nonce in enumerate(record["nonces"]):
-            logged = uses.get(nonce[:66], ((), ""))[0]
-            if logged[:3] == (signer, record["session_digest"], i):
-                yield i, logged[3], nonce[66:]
-            else:
-                check.violate(record["where"], "its signer logged no matching round 2")
-    for journal in run.journals.values():
-        for record in journal.records:
-            for i, session, total in session_ids(journal.signer, record):
-                key = (record["session_digest"], i, session)
-                if key not in sums:
-                    sums[key] = sum_of_points(members[key])
-                if sums[key] != total:
-                    check.violate(record["where"], "R is not the sum of the logged points")
-    for kind, signer in (("share_released", "process"), ("share_received", "signer")):
-        for event in run.events[kind]:
-            for i, session, total in session_ids(event[signer], event):
-                if not event["shares"][i].startswith(session + total):
-                    check.violate(event["where"], "the share has another session id or R")
-
-
-def signature_nonce_unique(run: Run) -> Check:
-    check = Check(run, "signature-nonce-unique", "events", "journals", "transactions")
-    if check.open:
-        return check
-    uses: Table[str, Tuple[Tuple[str, int], str]] = Table()
-    recorded: Table[str, None] = Table()
-
-    def use(r: int, session: str, i: int, where: str) -> None:
-        check.checked += 1
-        first = uses.setdefault("%064x" % r, ((session, i), where))
-        if first[0] != (session, i):
-            check.violate(where, "r = %.20s.. is used again (first at %s)" %
-                          ("%064x" % r, first[1]))
-    for event in run.events["aggregated"]:
-        for i, signature in enumerate(event["signatures"]):
-            numbers = der_numbers(bytes.fromhex(signature))
-            if numbers:
-                use(numbers[0], event["session_digest"], i, event["where"])
-    for journal in run.journals.values():
-        for record in journal.records:
-            for i, nonce in enumerate(record["nonces"]):
-                use(int(nonce[68:], 16), record["session_digest"], i, record["where"])
-                recorded.add(nonce[68:])
-    for r, (_, where) in uses.items():
-        if r not in recorded:
-            check.violate(where, "r = %s.. is in no journal record" % r[:20])
-    return check
-
-
-def session_id_unique(run: Run) -> Check:
-    check = Check(run, "session-id-unique", "events")
-    if check.open:
-        return check
-    requests: Table[str, str] = Table()
-    own: Table[Tuple[str, str], str] = Table()
-    for event in second_rounds(run):
-        check.checked += 1
-        session, request = event["session_id"], event["session_digest"]
-        again = (event["process"], session) in own
-        own.setdefault((event["process"], session), request)
-        if requests.setdefault(session, request) != request or again:
-            check.violate(event["where"], "session id %s.. is used again" % session[:20])
-    for event in run.events["share_released"]:
-        for share in event["shares"]:
-            if own.get((event["process"], share[:64])) != event["session_digest"]:
-                check.violate(event["where"], "its signer logged no matching round 2")
-    return check
-
-
-def failed_checks(run: Run, check: Check) -> FailedChecks:
-    """(boot, session) -> peer and seq of a failed check that concerns seeds."""
-    logged: Table[Tuple[str, Optional[str]], None] = Table()
-    failed: FailedChecks = Table()
-    for event in run.events["check_failed"]:
-        if not check.open:
-            check.open.append("%s: a check failed, although no signer was made to cheat" %
-                              event["where"])
-        logged.add((event["process"], event.get("session_digest")))
-        if event["check"] not in CHECKS_WITHOUT_SEEDS:
-            failed.setdefault((event["boot"], event.get("session_digest")),
-                              (event["peer"], event["seq"]))
-    for event in run.events["signer_refused"]:
-        if (event["signer"], event["session_digest"]) not in logged:
-            check.violate(event["where"], "%s logged no failed check" % event["signer"])
-    return failed
-
-
-def check_rounds_fit(run: Run, check: Check, made: SeedsMade) -> None:
-    """Rounds follow each other, and round 3 has the seeds that each peer had in round 2."""
-    latest: Table[Tuple[str, str], int] = Table()
-    used: Table[Tuple[Optional[str], Optional[str], str, str], None] = Table()
-    for event in second_rounds(run):
-        for seed in event["seeds"]:
-            if (event["process"], seed) in made:
-                used.add((event["process"], made[event["process"], seed][1], seed,
-                          event["session_digest"]))
-    for event in run.events["round_computed"]:
-        signer, session, number = event["process"], event["session_digest"], event["round"]
-        if number not in (1, latest.get((event["boot"], session), 0) + 1):
-            check.violate(event["where"], "round %d is repeated or out of order" % number)
-        latest[event["boot"], session] = number
-        for seed in event["seeds"] if number == 3 else ():
-            peer = made.get((signer, seed), ("", signer, 0))[1]
-            if peer == signer or (peer, signer, seed, session) not in used:
-                check.violate(event["where"], "no peer uses seeds %s.. in this session" % seed[:20])
-
-
-def seeds_not_reused(run: Run) -> Check:
-    check = Check(run, "seeds-not-reused", "events")
-    if check.open:
-        return check
-    made: SeedsMade = Table()
-    unsafe: Table[Tuple[str, str], int] = Table()
-    logged: Table[Tuple[str, str, int], None] = Table()
-    failed = failed_checks(run, check)
-    for event in run.events["seeds_made"]:
-        if (event["process"], event["seed"]) in made:
-            check.violate(event["where"], "seeds %s.. were made before" % event["seed"][:20])
-        made.setdefault((event["process"], event["seed"]),
-                        (event["boot"], event["peer"], event["seq"]))
-    for event in run.events["round_computed"]:
-        blamed, seq = failed.get((event["boot"], event["session_digest"]), (None, 0))
-        for seed in event["seeds"] if blamed is not None else ():
-            if blamed in ("", made.get((event["process"], seed), ("", blamed, 0))[1]):
-                unsafe[event["boot"], seed] = min(seq, unsafe.get((event["boot"], seed), seq))
-    for event in run.events["round_computed"]:
-        peers = set()
-        for seed in event["seeds"]:
-            check.checked += 1
-            boot, peer, seq = made.get((event["process"], seed), ("", seed, 0))
-            peers.add(peer)
-            if boot != event["boot"] or seq > event["seq"]:
-                check.violate(event["where"], "seeds %s.. are not of this start" % seed[:20])
-            if unsafe.get((event["boot"], seed), event["seq"]) < event["seq"]:
-                check.violate(event["where"], "seeds %s.. are used after a failed check" %
-                              seed[:20])
-        if len(peers) + 1 >= run.threshold:
-            logged.add((event["boot"], event["session_digest"], event["round"]))
-    for event in run.events["share_released"]:
-        for number in (1, 2, 3):
-            if (event["boot"], event["session_digest"], number) not in logged:
-                check.violate(event["where"], "its signer logged no matching round %d" % number)
-    check_rounds_fit(run, check, made)
-    return check
-
-
-# ---- verifier/cluster_shares.py ------------------------------------------------------------------
-# Every signature share has a durable record, and no nonce is used twice.
-
-class ShareRecords:
-    """Who released or received a share has a durable record of it, and wrote down what it did."""
-
-    def __init__(self, run):
-        self.run = run
-        self.check = Check(run, "share-has-its-record", "events", "faults", "journals", "replicas")
-
-    def judge(self):
-        run, check = self.run, self.check
-        if check.open:
-            return check
-        self.records = Groups(((journal.signer, record["session_digest"]),
-                               only(record, "nonces", "txid", "withdrawal_id", "sequence", "where"))
-                              for journal in run.journals.values() for record in journal.records)
-        released = Table()
-        for share in run.events["share_released"]:
-            signer = share["process"]
-            record = self.share(share, signer)
-            released.add((signer, "".join(share["nonces"] + share["shares"])))
-            length = run.journals[signer].length if signer in run.journals else 0
-            if record is not None and share["journal_length"] < record["sequence"]:
-                check.violate(share["where"], "the share of %s was sent before its record was "
-                              "durable (%s)" %
-                              (signer, record["where"]))
-            if share["journal_length"] > length:
-                check.violate(share["where"], "%s had %d records here, its journal ends at %d" %
-                              (signer, share["journal_length"], length))
-        for share in run.events["share_received"]:
-            self.share(share, share["signer"])
-            if (share["signer"], "".join(share["nonces"] + share["shares"])) not in released:
-                check.violate(share["where"], "a share of %s was received that it never released"
-                              % share["signer"])
-        self.heads()
-        self.untold()
-        return check
-
-    def share(self, share, signer):
-        self.check.checked += 1
-        nonces = 0 if self.run.scheme in ONE_SIGNER else len(share["shares"])
-        if not share["shares"] or len(share["nonces"]) != nonces:
-            self.check.violate(share["where"], "%d nonces for %d shares" %
-                               (len(share["nonces"]), len(share["shares"])))
-        for record in self.records[signer, share["session_digest"]]:
-            if (record["nonces"], record["txid"], record["withdrawal_id"]) == \
-                    (share["nonces"], share["txid"], share["withdrawal_id"]):
-                return record
-        return self.check.violate(share["where"], "a share of %s for session %s, of which its "
-                                  "journal has no record" % (signer, share["session_digest"]))
-
-    def heads(self):
-        """What shares told about journals, against what is left of these."""
-        lost = {}
-        for command in self.run.signed_commands(self.run.reference):
-            for told in command["journals"]:
-                self.check.checked += 1
-                journal = self.run.journals.get(told["signer"])
-                if journal and journal.holds(told["length"], told["head"]):
-                    continue
-                taken = journal.taken.get((told["length"], told["head"])) if journal else None
-                if taken is None:
-                    self.check.violate(command["where"], "%s reported a journal of %d records with "
-                                       "a head that its journal "
-                                       "lacks" % (told["signer"], told["length"]))
-                elif not taken[1]:
-                    lost[told["signer"], taken[0]] = True
-                elif not journal.founded:
-                    self.check.violate("state/%s.ndjson" % told["signer"], "its journal was lost, "
-                                       "and this one was not rebuilt from those of other signers")
-        last_share = {share["process"]: share["t_us"]
-                      for share in (self.run.events["share_released"] if lost else ())}
-        for signer, back in lost:
-            self.check.checked += 1
-            if not any(event["signer"] == signer and event["t_us"] >= back
-                       for event in self.run.events["signer_quarantined"]):
-                self.check.violate("events.ndjson", "%s came back without records whose head the "
-                                   "ledger keeps, and no coordinator quarantined it" % signer)
-            shares = self.run.by_time("share_released")
-            for share in shares.between(back, last_share.get(signer, -math.inf)):
-                if share["process"] == signer:
-                    self.check.violate(share["where"], "%s released a share after it came back "
-                                       "without records whose head the ledger keeps" % signer)
-
-    def untold(self):
-        """Signatures were made by somebody who told so, of t shares, each of a journal."""
-        run, check = self.run, self.check
-        opened, received, made = Table(), Table(), Table()
-        for event in run.events["session_opened"]:
-            opened[event["boot"], event["session_digest"]] = only(event, "signers", "withdrawal_id")
-        for event in run.events["share_received"]:
-            session = (event["boot"], event["session_digest"])
-            received[session] = {*received.get(session, ()), event["signer"]}
-            check.checked += 1
-            if session not in opened or event["signer"] not in opened[session]["signers"] or \
-                    opened[session]["withdrawal_id"] != event["withdrawal_id"]:
-                check.violate(event["where"], "a share for a session that was not opened with %s"
-                              % event["signer"])
-        for event in run.events["aggregated"]:
-            session = (event["boot"], event["session_digest"])
-            check.checked += 1
-            made.add((event["txid"], tuple(event["signatures"])))
-            if session not in opened or \
-                    opened[session]["withdrawal_id"] != event["withdrawal_id"]:
-                check.violate(event["where"], "a session was aggregated that was not opened with "
-                              "these parameters")
-            known = sum(bool(self.records[signer, event["session_digest"]])
-                        for signer in run.journals)
-            logged = len(received.get(session, ()))
-            if min(logged, known) < run.threshold:
-                check.violate(event["where"], "a session was aggregated of which %d shares were "
-                              "logged and %d journals have a record" % (logged, known))
-        for command in run.signed_commands(run.reference):
-            check.checked += 1
-            if (command["txid"], tuple(command["signatures"])) not in made:
-                check.violate(command["where"], "signatures of %s were applied that no coordinator "
-                              "logged" % command["txid"])
-
-
-def nonce_never_reused(run):
-    check = Check(run, "nonce-never-reused", "events", "journals")
-    if check.open:
-        return check
-    uses, shares = Table(), Table()
-
-    def use(nonce, signer, session, i, share, where):
-        check.checked += 1
-        known = uses.setdefault(nonce, ((signer, session, i), where))
-        if known[0] != (signer, session, i):
-            check.violate(where, "nonce %s.. of %s is used again (first at %s)" %
-                          (nonce[:20], signer, known[1]))
-        elif share is not None and shares.setdefault(nonce, (share, where))[0] != share:
-            check.violate(where, "nonce %s.. of %s has another share than at %s" %
-                          (nonce[:20], signer, shares[nonce][1]))
-    for journal in run.journals.values():
-        for record in journal.records:
-            for i, nonce in enumerate(record["nonces"]):
-                use(nonce, journal.signer, record["session_digest"], i, None, record["where"])
-    for kind, signer in (("share_released", "process"), ("share_received", "signer")):
-        for event in run.events[kind]:
-            for i, nonce in enumerate(event["nonces"]):
-                share = event["shares"][i] if i < len(event["shares"]) else None
-                use(nonce, event[signer], event["session_digest"], i, share, event["where"])
-    if run.interactive:
-        check_nonce_points(run, check)
-    return check
-
-
-# ---- verifier/cluster_ledger.py ------------------------------------------------------------------
-# The cluster's ledger matches the chain, and its accounts balance.
-
-def chain_matches_ledger(run):
-    check = Check(run, "chain-matches-ledger", "history", "faults", "chain", "journals",
-                  "replicas")
-    if check.open:
-        return check
-    ours = run.wallet_spends()
-    for replica in check.distinct(run.replicas):
-        if not replica.closed:
-            continue
-        followed, anchor = replica.chain()
-        if not followed:
-            check.open.append(replica.name + " followed no block")
-        for i, hash_ in enumerate(followed):
-            check.checked += 1
-            if anchor + i >= len(run.chain.hashes) or run.chain.hashes[anchor + i] != hash_:
-                check.violate("state/%s.ndjson" % replica.name, "it followed block %s at height "
-                              "%d, which is not in the active chain" % (hash_, anchor + i))
-                break
-        height = anchor + len(followed) - 1
-        rows = Table((row["txid"], only(row, "height", "where", "withdrawal_id"))
-                     for row in replica.rows if row["txid"])
-        for tx in ours:
-            check.checked += 1
-            row = rows.get(tx.txid)
-            if row is None:
-                check.violate(tx.where, "%s spends the wallet's coins, but %s has no such "
-                              "withdrawal" % (tx.txid, replica.name))
-            elif tx.height <= height and row.get("height") != tx.height:
-                check.violate(row["where"], "withdrawal %s is recorded at height %s, but its "
-                              "transaction is at "
-                              "%d" % (row["withdrawal_id"], row.get("height"), tx.height))
-        for row in replica.rows:
-            if row["state"] in ("confirmed", "settled"):
-                check.checked += 1
-                confirmed_row(run, check, row, height)
-    spending = Table.of(tx.txid for tx in ours)
-    for name, paid in run.payments().items():
-        for one in paid:
-            if one.txid not in spending:
-                check.violate(one.where, "key %s is paid by %s, which spends no coin of the "
-                              "wallet" % (name, one.txid))
-    return check
-
-
-def confirmed_row(run, check, row, height):
-    outputs = run.chain.transactions.get(row["txid"])
-    if outputs is None:
-        return check.violate(row["where"], "withdrawal %s is %s, but %s is not in the active "
-                             "chain" % (row["withdrawal_id"], row["state"], row["txid"]))
-    paying = outputs.count((row["amount_sat"], bytes.fromhex(row["script"])))
-    if paying != 1:
-        check.violate(row["where"], "withdrawal %s is %s, but %s pays its amount to its script %d "
-                      "times" % (row["withdrawal_id"], row["state"], row["txid"], paying))
-    depth = height - (row.get("height") or 0) + 1
-    if row["state"] == "settled" and depth < run.settle_depth():
-        check.violate(row["where"], "withdrawal %s is settled, but only %d deep" %
-                      (row["withdrawal_id"], depth))
-    return None
-
-
-class Books:
-    """Postings make the balances, nobody is overdrawn, the wallet is what the chain shows."""
-
-    def __init__(self, run, replica, check):
-        self.run, self.replica, self.check = run, replica, check
-        self.where = "state/%s.ndjson" % replica.name
-        self.balances, self.moved, self.deposits = collections.Counter(), Table(), Table()
-
-    def judge(self):
-        self.post()
-        self.compare()
-        for row in self.replica.rows:
-            self.withdrawal(row)
-        known = Table.of(row["withdrawal_id"] for row in self.replica.rows)
-        for reference in self.moved:
-            if reference not in known:
-                self.check.violate(self.where, "money moved for %s, which is not a "
-                                   "withdrawal" % reference)
-        self.wallet()
-
-    def post(self):
-        index, overdrawn = 0, set()
-        for one in itertools.chain(self.replica.postings, [None]):
-            if one is None or integer(one, "index") != index:
-                for account, amount in self.balances.items():
-                    bounded = account.startswith("customer:") or \
-                        account in ("pending", "fees", "wallet")
-                    if bounded and amount < 0 and account not in overdrawn:
-                        overdrawn.add(account)
-                        self.check.violate(self.where, "account %s is at %d sat after index %d" %
-                                           (account, amount, index))
-            if one is None:
-                break
-            self.check.checked += 1
-            amount = integer(one, "amount_sat")
-            if one["index"] < index or amount <= 0 or one["debit"] == one["credit"]:
-                self.check.violate(one["where"], "a posting out of order, of no amount, or from an "
-                                   "account to itself")
-            index = one["index"]
-            # The wallet is what we have (a debit adds to it), all others what we owe.
-            for account, sign in ((one["debit"], -1), (one["credit"], 1)):
-                self.balances[account] += amount * (-sign if account == "wallet" else sign)
-            self.note(one)
-
-    def note(self, one):
-        reason, reference = one["reason"], one["reference"]
-        if reason == "deposit":
-            if self.deposits.setdefault(reference, one) is not one:
-                self.check.violate(one["where"], "deposit %s is credited twice" % reference)
-            return
-        if reason == "payment":
-            reason = "paid" if one["debit"] == "pending" else "left"
-        elif reason not in ("hold", "fee", "network-fee"):
-            self.check.violate(one["where"], "a posting for the unknown reason " + reason)
-        moved = self.moved.get(reference, {})
-        for name, more in ((reason, one["amount_sat"]), (reason + " times", 1)):
-            moved[name] = moved.get(name, 0) + more
-        self.moved[reference] = moved
-
-    def compare(self):
-        told, total = set(), 0
-        for row in self.replica.balances:
-            self.check.checked += 1
-            told.add(row["account"])
-            total += -row["amount_sat"] if row["account"] == "wallet" else row["amount_sat"]
-            if row["amount_sat"] != self.balances[row["account"]]:
-                self.check.violate(row["where"], "account %s holds %d sat, its postings make %d" %
-                                   (row["account"], row["amount_sat"],
-                                    self.balances[row["account"]]))
-        if total != 0:
-            self.check.violate(self.where, "the balances sum to %d sat, not to zero" % total)
-        for account, amount in self.balances.items():
-            if amount != 0 and account not in told:
-                self.check.violate(self.where, "account %s has postings, but no balance" % account)
-
-    def withdrawal(self, row):
-        name = "withdrawal " + row["withdrawal_id"]
-        moved = collections.Counter(self.moved.get(row["withdrawal_id"]))
-        if row["state"] == "rejected":
-            if moved:
-                self.check.violate(row["where"], name + " was rejected, but money moved for it")
-            return
-        self.check.checked += 1
-        if not moved or moved["hold times"] != 1 or moved["hold"] < row["amount_sat"]:
-            return self.check.violate(row["where"], name + " does not have exactly one hold")
-        if not moved["paid times"]:
-            if row["state"] == "settled":
-                self.check.violate(row["where"], name + " is settled, but has no posting")
-            return
-        amount, booked = row["amount_sat"], [moved[part] for part in (
-            "paid times", "paid", "left", "fee", "network-fee")]
-        if booked != [1, amount, amount, moved["hold"] - amount, row.get("fee_sat") or 0]:
-            self.check.violate(row["where"], "%s of %d sat is booked as %s (times, paid, out of "
-                               "the wallet, fee, network fee)" % (name, amount, booked))
-
-    def wallet(self):
-        """Unspent outputs at the replica's tip, less what is not yet credited, plus what confirmed
-        payments took that is not yet booked."""
-        run, check = self.run, self.check
-        followed, anchor = self.replica.chain()
-        tip, unspent, unbooked, found = anchor + len(followed) - 1, Table(), 0, Table()
-        rows = Table((row["txid"], row["withdrawal_id"]) for row in self.replica.rows)
-        for tx in run.chain.order:
-            if tx.height > tip:
-                continue
-            taken = returned = 0
-            for outpoint, _, _, _ in tx.inputs if not tx.coinbase else ():
-                taken += unspent.get(outpoint, 0)
-                unspent[outpoint] = 0
-            for vout, (amount, script) in enumerate(tx.outputs):
-                if script != run.wallet:
-                    continue
-                outpoint = "%s:%d" % (tx.txid, vout)
-                unspent[outpoint] = amount
-                returned += amount
-                if taken:
-                    continue
-                deposit = self.deposits.get(outpoint)
-                if deposit is None:
-                    unbooked -= amount
-                    if not tx.coinbase and tip - tx.height + 1 >= run.settle_depth():
-                        check.violate(tx.where, "deposit %s is deep enough, but %s has not "
-                                      "credited it" % (outpoint, self.replica.name))
-                else:
-                    found.add(outpoint)
-                    if deposit["amount_sat"] != amount:
-                        check.violate(deposit["where"], "deposit %s is credited with another "
-                                      "amount" % outpoint)
-            if taken and tx.txid in rows and \
-                    not self.moved.get(rows[tx.txid], {}).get("paid times"):
-                unbooked += taken - returned
-        for outpoint, deposit in self.deposits.items():
-            if outpoint not in found:
-                check.violate(deposit["where"], "deposit %s is not an output on the chain to the "
-                              "wallet" % outpoint)
-        check.checked += 1
-        if sum(unspent.values()) + unbooked != self.balances["wallet"]:
-            check.violate(self.where, "the wallet's account holds %d sat, the chain's unspent "
-                          "outputs make %d (and %d not yet booked)" %
-                          (self.balances["wallet"], sum(unspent.values()), unbooked))
-
-
-def books_balance(run):
-    check = Check(run, "books-balance", "chain", "faults", "journals", "replicas")
-    if check.open:
-        return check
-    closed = [replica for replica in run.replicas if replica.closed]
-    for replica in check.distinct(closed):
-        if not replica.postings:
-            check.open.append(replica.name + " exported no postings")
-        else:
-            Books(run, replica, check).judge()
-    due = {row["account"]: row["amount_sat"] for row in run.reference.balances}
-    for replica in closed:
-        for row in replica.balances if replica.last == run.reference.last else ():
-            check.checked += 1
-            if due.get(row["account"]) != row["amount_sat"]:
-                check.violate(row["where"], "%s has another balance in %s than %s" %
-                              (replica.name, row["account"], run.reference.name))
-    return check
-
-
-# ---- verifier/cluster_invariants.py --------------------------------------------------------------
-# Runs the checks of the built-in cluster.
-
-def judgements(run: Run) -> List[Check]:
-    """The signatures are collected first, and verified while the other invariants are checked."""
-    def verifies(by: str, message: bytes, signature: bytes, window: int) -> bool:
-        if by == "client":
-            client = cast("Tuple[str, str, bytes]", run.client)  # Policy asks only if there is one
-            return ed25519_verify(client[2], message, signature, window)
-        return (run.curve.ecdsa if run.ecdsa else run.curve.bip340)(message, signature, window)
-    first = Policy(run)
-    try:
-        policy: Optional[Check] = first.judge()
-    except MISREAD:
-        policy = None  # it is raised again below, after the errors of the invariants before it
-    assumed = first.assumed
-    del first  # frees its tables
-    with SignatureBatch(verifies, assumed) as batch:
-        checks = [no_duplicate_payment(run), no_lost_withdrawal(run),
-                  PartialTransactions(run).judge(), Idempotency(run).judge(),
-                  Conflicts(run).judge(), ShareRecords(run).judge(), nonce_never_reused(run)]
-        if run.interactive:
-            checks += [signature_nonce_unique(run), session_id_unique(run), seeds_not_reused(run)]
-        if policy is None or not all(batch.results()):
-            policy = Policy(run, Table(zip(assumed, batch.results()))).judge()
-    return checks + [policy, books_balance(run), chain_matches_ledger(run)]
-
-
-# ---- verifier/fault_proofs.py --------------------------------------------------------------------
-# What each kind of fault does to its victim, and which records prove it.
-NEAR_US = 250_000
-HANG_SLACK_US = 1_000_000  # how late the end of a signer may be seen whose token hung
-
-# A token's fault, and what its PKCS#11 module wrote down of each call that met it.
-TOKEN_ANSWERS = {"token-removed": "removed", "token-session-lost": "session-lost",
-                 "token-refusing": "refuse", "token-slow": "slow", "token-hangs": "hang"}
-
-CUTS = ("partition", "outbound-partition", "inbound-partition", "connection-reset", "black-hole",
-        "lose-node")
-NETWORK_FAULTS = (*CUTS, "network-delay")
-POD_REMOVALS = ("evict-pod", "delete-pod")
-ERROR_ANSWERS = ("error-answer", "reject-broadcast")
-
-
-def network_unproven(fault: Fault) -> str:
-    """Why the counted traffic does not show a network fault; or ""."""
-    seen, given = fault["proof"].get("seen"), fault.get("parameters")
-    if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
-        return "the network was not changed as stated"
-    counts = [seen.get("affected", 0), seen.get("least_delay_us", 0)]
-    if any(type(one) is not int for one in counts) or counts[0] <= 0 or \
-            counts[1] < (given.get("delay_ms", 0) - given.get("jitter_ms", 0)) * 1000:
-        return "no traffic of the system was seen to meet it"
-    restarted = fault.get("restarted_us")
-    if restarted is None or fault.get("ready_us") is None or \
-            restarted - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
-        return "it was shorter than stated"
-    return ""
-
-
-CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
-TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
-MOST_CONFIRMATIONS = 100
-CLIENT_FAULTS = ("duplicate", "late-retry", "overdraw")
-OVERDRAW_ORDERS = 6
-PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
-PROCEDURES = {"procedure": "command", "undo-procedure": "undo"}  # with the first program of each
-PROCEDURE_FAULTS = (*PROCEDURES, "interrupt-procedure")
-BUILD_SWITCHES = ("upgrade", "downgrade")
-MOST_PROCEDURE_STEPS = 100
-
-
-class ProcedureStep(NamedTuple):
-    program: str
-    result: str
-    start: int
-    end: int
-
-
-def procedure_steps(fault: Fault) -> List[ProcedureStep]:
-    """Empty unless each is complete, and they follow each other within the time of the fault."""
-    seen, ready = fault["proof"].get("seen") or {}, fault.get("ready_us")
-    programs, results = seen.get("steps", []), seen.get("results", [])
-    times = [seen.get("step_%d_%s_us" % (i + 1, end))
-             for i in range(len(programs)) for end in ("from", "to")]
-    bounded: List[Any] = [fault["proof"]["sent_us"], *times, ready]
-    if len(programs) != len(results) or len(programs) > MOST_PROCEDURE_STEPS or \
-            any(type(one) is not int for one in bounded) or bounded != sorted(bounded):
-        return []
-    return list(map(ProcedureStep, programs, results, bounded[1::2], bounded[2::2]))
-
-
-def procedure_unproven(fault: Fault) -> bool:
-    if fault["signal"] not in PROCEDURES:
-        return fault.get("ready_us") is None or \
-            type((fault["proof"].get("seen") or {}).get("killed_us")) is not int
-    return [step.program for step in procedure_steps(fault)[:1]] != [PROCEDURES[fault["signal"]]]
-
-
-def seen_images(fault: Fault, moment: str) -> List[str]:
-    """The digests that the containers of its victim ran "before" or "after" it."""
-    images = (fault["proof"].get("seen") or {}).get("images_" + moment)
-    return images if isinstance(images, list) and all(type(one) is str for one in images) else []
-
-
-def switch_unproven(fault: Fault) -> bool:
-    before, after = seen_images(fault, "before"), seen_images(fault, "after")
-    return not isinstance((fault["proof"].get("seen") or {}).get("command"), str) and \
-        (not before or not after or any(image in before for image in after))
-
-
-def takes_nothing_down(fault: Fault) -> bool:
-    """It affects one message at a tap, the chain, a client or a procedure."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *ERROR_ANSWERS,
-                               *CHAIN_FAULTS, *CLIENT_FAULTS, *PROCEDURE_FAULTS)
-
-
-def takes_part_down(fault: Fault) -> bool:
-    return not takes_nothing_down(fault) and fault["signal"] != "network-delay"
-
-
-def keeps_running(fault: Fault) -> bool:
-    """It takes its victim out for a time, and no new process is started."""
-    return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
-
-
-def blocks_added(fault: Fault) -> int:
-    """By a proven fault. A new branch is one empty block longer than the old one."""
-    if fault["signal"] == "confirm":
-        return min((fault.get("parameters") or {}).get("depth", 0), MOST_CONFIRMATIONS)
-    return int(fault["signal"] in ("reorganise", "orphan"))
-
-
-def chain_unproven(fault: Fault) -> str:
-    """Why the node's answers before, during and after a chain fault do not show it; or ""."""
-    seen, given = fault["proof"].get("seen"), fault.get("parameters")
-    if not isinstance(seen, dict) or not isinstance(given, dict) or "problem" in seen:
-        return "the node could not be changed"
-    payments = seen.get("transactions")
-    if not all(isinstance(one, list) and one for one in (payments, seen.get("orders"))):
-        return "it affected no payment of this run"
-    kinds = {"tip": str, "height": int, "mempool": list, "mined": list}
-    answers: List[Record] = [{name: seen.get(moment + name) for name in kinds}
-                             for moment in ("before_", "during_", "after_")]
-    before, during, after = answers
-    if any(type(one[name]) is not kind for one in answers for name, kind in kinds.items()) or \
-            any(one["height"] < 0 for one in answers):
-        return "the node's answers are incomplete"
-    same_tip, back = during["tip"] == before["tip"], after["tip"] == before["tip"]
-    waited = before["mempool"] == payments and same_tip and back
-    unmined = before["mined"] == payments and not during["mined"]
-    replaced = (unmined and not same_tip and during["height"] == before["height"] + 1 and
-                after["tip"] == during["tip"] and not after["mined"])
-    shown = {"hold-blocks": waited and not after["mined"],
-             "evict": waited and not during["mempool"],
-             "reorganise": replaced,
-             "orphan": replaced and not during["mempool"],
-             "confirm": (before["mempool"] == during["mined"] == after["mined"] == payments and
-                         during["height"] - before["height"] == 1 and
-                         after["height"] - before["height"] == given.get("depth", 0)),
-             "lag": (unmined and not during["mempool"] and back and after["mined"] == payments and
-                     before["height"] - during["height"] == given.get("depth", 0))}
-    if not shown[fault["signal"]]:
-        return "the node's answers do not show its effect on the payments"
-    ready = fault.get("ready_us")
-    if ready is None or ready - fault["proof"]["sent_us"] < given.get("for_ms", 0) * 1000:
-        return "it was shorter than stated"
-    return ""
-
-
-def stays_down(fault: Fault) -> bool:
-    return fault["recover"] == "none" and not takes_nothing_down(fault) and \
-        fault.get("ready_us") is None
-
-
-def gone_at(fault: Fault) -> int:
-    """From then on, no request can have been served by the process that the fault hit."""
-    gone = fault["proof"].get("reaped_us")
-    return fault["proof"]["sent_us"] if gone is None else gone
-
-
-def ready_at(fault: Fault) -> float:
-    ready = fault.get("ready_us")
-    return math.inf if ready is None else ready
-
-
-def power_was_lost(proof: Proof) -> bool:
-    watched = (proof.get("writes_seen") or 0) + (proof.get("syncs_seen") or 0)
-    return isinstance(proof.get("dropped"), dict) and not proof.get("doubt") and watched > 0
-
-
-@remembered
-def token_calls(run: Run, signer: str, answer: str) -> Sorted[Tuple[int, int]]:
-    """(time, position in the file) of each call that a signer's token answered in this way."""
-    records = run.archive.records("state/token-%s.ndjson" % signer, "roulette-token")
-    return Sorted(((record["t_us"], i) for i, (_, record) in enumerate(records)
-                   if record["answer"] == answer), first_of)
-
-
-def untold(run: Run, fault: Fault) -> str:
-    """Whether the tool's own log tells the fault's moments at these times."""
-    victim, proof = fault["victim"], fault["proof"]
-
-    def has_event(kind: str, at: int, fits: Callable[[Record], Any]) -> bool:
-        return any(event.get("name") == victim and fits(event)
-                   for event in run.by_time(kind).between(at - NEAR_US, at + NEAR_US))
-
-    def logged(moment: str, at: int) -> bool:
-        return any(abs(when - at) <= NEAR_US for when in run.moments(fault, moment))
-    if not logged("sent", proof["sent_us"]):
-        return "the tool's log has no signal at that time"
-    if fault["signal"] in TOKEN_ANSWERS:
-        if "state/token-%s.ndjson" % victim not in run.archive.files:
-            return "there is no record of its token"
-        calls = token_calls(run, victim, TOKEN_ANSWERS[fault["signal"]])
-        met = [at for at, _ in sorted(calls.between(proof["sent_us"], proof["token_back_us"]),
-                                      key=operator.itemgetter(1))]
-        if len(met) != proof["token_calls"]:
-            return "its token recorded %d affected calls" % len(met)
-        if not logged("token_back", proof["token_back_us"]):
-            return "the tool's log has no recovery of its token at that time"
-        late = proof["token_back_us"] + HANG_SLACK_US
-        if fault["signal"] == "token-hangs" and late - met[0] >= \
-                run.patience_us + 2 * HANG_SLACK_US and not any(
-                    event.get("name") == victim
-                    for event in run.by_time("exited").between(met[0], late)):
-            return "its signer waited longer than its timeout"
-    lost = ("dropped", "writes_seen", "syncs_seen", "doubt")
-    if fault["signal"] == "power-loss" and not any(
-            event.get("name") == victim and
-            all(event.get(field) == proof.get(field) for field in lost)
-            for event in run.by_time("exited").between(proof["sent_us"], math.inf)):
-        return "the tool's log has no matching data loss when its target exited"
-    if fault.get("restarted_us") is not None and \
-            not logged("restarted", cast(int, fault["restarted_us"])):
-        return "the tool's log has no restart at that time"
-    code = proof["exit_code"] if proof.get("exit_code") is not None else -1
-    if proof.get("reaped_us") is not None and not has_event(
-            "exited", cast(int, proof["reaped_us"]), lambda event: event["signal"] ==
-            (proof.get("wtermsig") or 0) and event["code"] == code):
-        return "the tool's log has no matching exit of its target at that time"
-    if fault["signal"] in NETWORK_FAULTS and logged("ready", cast(int, fault["ready_us"])):
-        return ""
-    if fault.get("ready_us") is not None and \
-            not has_event("up", cast(int, fault["ready_us"]), lambda _: True):
-        return "the tool's log has no recovery of its target at that time"
-    return ""
-
-
-@remembered
-def last_used_share(run: Run, signer: str) -> float:
-    """When it last released a share of a signature that the ledger applied."""
-    if run.reference is None:  # no replica applied anything
-        return -math.inf
-    journal = run.journals[signer]
-    used: Table[Tuple[str, int], None] = Table.of(
-        (command["txid"], one["length"])
-        for command in run.signed_commands(run.reference) for one in command["journals"]
-        if one["signer"] == signer and journal.holds(one["length"], one["head"]))
-    return max((share["t_us"] for share in run.events["share_released"] if
-                share["process"] == signer and (share["txid"], share["journal_length"]) in used),
-               default=-math.inf)
-
-
-# ---- verifier/known_faults.py --------------------------------------------------------------------
-# Refuses a bundle with a kind of fault whose proof this file cannot check.
-KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
-                "delay", "overtake", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
-                *NETWORK_FAULTS, *ERROR_ANSWERS, *PROCEDURE_FAULTS, *BUILD_SWITCHES}
-NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
-
-
-def require_known_faults(names: Iterable[str]) -> None:
-    for name in names:
-        if name not in KNOWN_FAULTS:
-            raise LaterRules("this file does not have the fault `%s`: use the program that made "
-                             "the run" % ascii(name)[1:-1])
-
-
-def check_faults_are_known(archive: Archive) -> None:
-    """This file reads no YAML, so a name counts only if the records have it too."""
-    named = {name.decode() for name in NAMED_FAULT.findall(archive.read("experiment.yaml"))}
-    if not named <= KNOWN_FAULTS:
-        recorded = (one["signal"] for _, one in archive.records("faults.ndjson", "roulette-faults"))
-        require_known_faults(name for name in recorded if name in named)
-
-
-# ---- verifier/cluster_faults.py ------------------------------------------------------------------
-# Checks that each fault in the built-in cluster has a proof.
-
-def proof_defect(fault):
-    """By kind, from the proof's own fields; what the tool calls proven is not believed alone."""
-    proof, signal = fault.get("proof"), fault["signal"]
-    if not isinstance(proof, dict):
-        return "it has no proof"
-    if proof.get("send_result") != 0:
-        return "its signal was not sent"
-    if not fault["point"].endswith(".process.at_time") and not fault.get("hit"):
-        return "its point was never hit"
-    if signal == "SIGKILL" or signal == "SIGTERM" and proof.get("escalated"):
-        right = proof.get("wtermsig") == 9
-    elif signal == "SIGTERM" and fault["role"] == "etcd" and proof.get("wtermsig") == 15:
-        right = True
-    elif signal == "SIGTERM":
-        right = proof.get("exit_code") == 0 and (
-            fault["role"] in ("etcd", "bitcoind") or proof.get("shutdown_started") is True)
-    elif signal == "power-loss":
-        watched = (proof.get("writes_seen") or 0) + (proof.get("syncs_seen") or 0)
-        right = proof.get("wtermsig") == 9 and isinstance(proof.get("dropped"), dict) and \
-            not proof.get("doubt") and watched > 0
-    elif signal in NETWORK_FAULTS:
-        right = signal != "lose-node" and not network_unproven(fault)
-    elif signal in TOKEN_ANSWERS:
-        right = (proof.get("token_calls") or 0) > 0 and proof.get("token_back_us") is not None
-    else:
-        right = signal == "SIGSTOP" and proof.get("stopped") is True and (
-            proof.get("continued") is True or fault["recover"] == "none")
-    return "" if right and fault.get("proven") is True else "it does not prove " + signal
-
-
-def unrestored(run, fault):
-    """Of one that took a share alone: whether it was gone, came back, and signs again."""
-    if fault["recover"] != "restored":
-        return ""
-    gone, back = (next(iter(run.moments(fault, moment)), None)
-                  for moment in ("share_gone", "share_restored"))
-    reaped, ready = fault["proof"].get("reaped_us"), fault.get("ready_us")
-    if gone is None or reaped is None or gone < reaped:
-        return "the tool's log does not show that its share was gone after it exited"
-    if back is None or ready is None or not gone <= back <= ready:
-        return "the tool's log does not show that its share was restored before it served again"
-    if run.defects["journals"] or run.defects["replicas"]:
-        return "its journal, or the ledger, cannot be read"
-    used = last_used_share(run, fault["victim"]) >= ready
-    return "" if used else "no later signature uses its share"
-
-
-def check_faults(run, report, verdict):
-    fired = proven = 0
-    for fault in run.faults:
-        if fault.get("fired") is not True:
-            why = "it did not fire"
-        else:
-            fired += 1
-            why = proof_defect(fault) or untold(run, fault) or unrestored(run, fault)
-        proven += not why
-        if why and verdict["verdict"] == "pass":
-            report.find("%s: fault %d (%s to %s): %s, yet verdict.json says pass" %
-                        (fault["where"], fault["fault_id"], fault["signal"], fault["victim"], why))
-    report.count("faults with a proof", proven)
-    told, takes_shares = verdict["faults"], any(f["recover"] == "restored" for f in run.faults)
-    if takes_shares and (run.defects["journals"] or run.defects["replicas"]):
-        return
-    if not run.defects["faults"] and not run.defects["events"] and \
-            [told["requested"], told["fired"], told["proven"]] != [len(run.faults), fired, proven]:
-        report.find("verdict.json: it counts %s of %s faults as proven, the records prove %d of %d"
-                    % (told["proven"], told["requested"], proven, len(run.faults)))
-
-
-# ---- verifier/verdict_rules.py -------------------------------------------------------------------
-# Which version of the rules a verdict may name, and whether its findings fit its result.
-
-def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) -> None:
-    """Which rules the verdict names, and whether it may."""
-    rules = verdict.get("rules", FIRST_RULES)
-    if type(rules) is not int or rules < FIRST_RULES:
-        return report.find("verdict.json: %s is not a valid version of the "
-                           "rules" % json.dumps(rules))
-    if rules < least:
-        report.find("verdict.json: judged under rules %d, and --min-rules asks for %d or later" %
-                    (rules, least))
-    if rules > CURRENT_RULES:
-        raise LaterRules("its verdict names rules %d, and this file knows rules up to %d: use the "
-                         "verify_bundle.py of a later release" % (rules, CURRENT_RULES))
-    report.rules = rules
-    if rules < recorded_under(archive):
-        report.find("verdict.json names rules %d, but its records were written for rules %d or "
-                    "later" % (rules, recorded_under(archive)))
-    due = (SINCE_RULES_2 if rules > FIRST_RULES else set()) | \
-        (SINCE_CLAIM_RULES if rules >= CLAIM_RULES else set())
-    if (SINCE_RULES_2 | SINCE_CLAIM_RULES) & set(verdict) != due:
-        return report.find("verdict.json: its keys do not match rules %d" % rules)
-    wording = verdict.get("wording", 1)
-    if type(wording) is not int or wording < OLDEST_WORDING[rules]:
-        return report.find("verdict.json: %s is not a valid wording version for its "
-                           "rules" % json.dumps(wording))
-    report.older_wording = wording < VIEWS_NUMBER
-    if archive.views is not None and archive.views < wording:
-        report.find("%s: it claims views of number %d, which are older than its verdict.json" %
-                    (MANIFEST, archive.views))
-    return None
-
-
-def check_findings(report: Report, verdict: Verdict) -> None:
-    """From rules 2 on: the findings and the coverage fit the result, statuses and counts."""
-    kinds = collections.Counter(one["kind"] for one in verdict["findings"])
-    due = "fail" if kinds["violation"] else "inconclusive" if kinds["doubt"] else "pass"
-    if verdict["verdict"] != due:
-        report.find("verdict.json: %s, though its findings give %s" % (verdict["verdict"], due))
-    listed = collections.Counter(one.get("invariant") for one in verdict["findings"]
-                                 if one["kind"] == "violation")
-    for one in verdict["invariants"]:
-        count = verdict["violation_counts"].get(one["id"], 0)
-        if (one["status"] == "fail") != (count > 0) or listed[one["id"]] != min(count, MOST_LISTED):
-            report.find("verdict.json: the findings of %s do not match its status and its count" %
-                        one["id"])
-    if verdict["coverage"]["points_tested"] != verdict["faults"]["by_point"]:
-        report.find("verdict.json: the points in its coverage do not match its proven faults")
-
-
-def admits_change(verdict: Verdict, rules: int, record: str) -> bool:
-    """Whether the verdict itself says that this record is not the one of the run's end."""
-    if verdict["verdict"] != "inconclusive":
-        return False
-    if rules == FIRST_RULES:  # which had sentences only, and those releases no longer change
-        return any(reason.startswith(record + " ") for reason in verdict["reasons"])
-    return any(one["arguments"].get("file") == record for one in verdict["findings"])
-
-
-# ---- verifier/claims.py --------------------------------------------------------------------------
-# From rules 4 on: the claims of a verdict, and the result that follows from them alone.
-# Every verdict has these, besides one for each invariant.
-RUN_CLAIMS = ("operations-explained", "run-completed", "schedule-followed", "faults-proven",
-              "floors-reached", "expectations-met", "records-complete", "records-unchanged")
-STATES_OF_STATUS = {"fail": ["violated"], "inconclusive": ["open"], "pass": ["shown"],
-                    "not-exercised": ["waived", "open"]}
-
-
-def state_of(claim: StatedClaim) -> str:
-    kinds = {one["kind"] for one in claim["findings"]}
-    if "violation" in kinds:
-        return "violated"
-    if "doubt" in kinds:
-        return "open"
-    if "waiver" in kinds:
-        return "waived" if claim.get("waived_by") else "open"
-    return "shown" if claim["checked"] > 0 else "open"
-
-
-def claim_defects(report: Report, verdict: Verdict, states: Dict[str, str]) -> Iterator[str]:
-    if len(states) != len(verdict["claims"]):
-        yield "a claim is listed twice"
-    for claim in verdict["claims"]:
-        if claim["state"] != state_of(claim):
-            yield "the claim %s is %s, but its findings give %s" % (claim["id"], claim["state"],
-                                                                    state_of(claim))
-    for name in RUN_CLAIMS:
-        if states.get(name) in (None, "waived"):
-            yield "the claim %s is missing or waived" % name
-    # The workload's module has compared these statuses with the records.
-    for invariant in verdict["invariants"]:
-        if states.get(invariant["id"]) not in STATES_OF_STATUS[invariant["status"]]:
-            yield "the claim %s does not match its status %s" % (invariant["id"],
-                                                                 invariant["status"])
-    for name, state in sorted(report.claims.items()):
-        if states.get(name) != state:
-            yield "the claim %s is %s, but the records give %s" % (
-                name, states.get(name, "missing"), state)
-
-
-def check_claims(report: Report, verdict: Verdict) -> None:
-    states = {claim["id"]: claim["state"] for claim in verdict["claims"]}
-    for defect in claim_defects(report, verdict, states):
-        report.find("verdict.json: " + defect)
-    found = set(states.values())
-    due = "fail" if "violated" in found else "inconclusive" if "open" in found else "pass"
-    if verdict["verdict"] != due:
-        report.find("verdict.json: %s, though its claims give %s" % (verdict["verdict"], due))
-    report.count("claims", len(states))
-    report.waived = ["%s (by `%s`)" % (claim["id"], claim.get("waived_by"))
-                     for claim in verdict["claims"] if claim["state"] == "waived"]
-
-
-# ---- verifier/strength.py ------------------------------------------------------------------------
-# What a pass rests on: the parts, points and kinds of its faults, and the build.
-CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
-FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
-                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS, *BUILD_SWITCHES)),
-                 ("pause", ("SIGSTOP",)),
-                 ("network-cut", CUTS),
-                 ("message", ("lose-request", "lose-answer", "delay", "overtake",
-                              *ERROR_ANSWERS)))
-
-
-def build_of(environment: Record) -> Optional[str]:
-    """SHA-256 of the sorted lines "PART KIND VALUE" of the tested software."""
-    lines = {"%s executable sha256:%s" % (name, program["sha256"])
-             for name, program in environment.get("programs", {}).items()
-             if name != "roulette" and program and program.get("sha256")}
-    lines |= {"%s %s %s" % (part, item["kind"], item["value"])
-              for part, items in environment.get("software", {}).items()
-              for item in items if item.get("value")}
-    return sha256("".join(line + "\n" for line in sorted(lines)).encode()).hex() if lines else None
-
-
-def derived_strength(archive: Archive, own_system: bool, involved: Set[str]) -> Record:
-    """Only of a pass, in which every fault that fired is proven."""
-    environment = archive.json("environment.json")
-    parts = environment["parts"] if own_system else CLUSTER_ROLES
-    hit: Set[str] = set()
-    points: Set[str] = set()
-    kinds: Dict[str, int] = collections.Counter()
-    for _, fault in archive.records("faults.ndjson", "roulette-faults"):
-        if fault["fired"] is not True:
-            continue
-        part = fault["victim" if own_system else "role"]
-        if part in parts:
-            hit.add(part)
-        if part in parts and part not in involved:
-            continue
-        kinds[fault["signal"]] += 1
-        if not fault["point"].endswith(".at_time"):
-            points.add(fault["point"])
-    return {"parts_hit": sorted(hit & involved), "other_parts_hit": sorted(hit - involved),
-            "faults": dict(kinds), "points_tested": len(points), "build": build_of(environment),
-            "not_tried": [name for name, members in FAULT_CLASSES
-                          if not set(members) & set(kinds) and (own_system or name != "message")]}
-
-
-def check_strength(archive: Archive, report: Report, verdict: Verdict) -> None:
-    stated = verdict["strength"]
-    involved = set(cast("List[str]", stated["parts"]))
-    due = derived_strength(archive, report.own_system, involved)
-    for name, value in due.items():
-        if stated[name] != value:
-            report.find("verdict.json: its strength has other `%s` than the records" % name)
-    report.strength = "hit %d of %d part%s, at %d point%s; " % (
-        len(due["parts_hit"]), len(involved), "" if len(involved) == 1 else "s",
-        due["points_tested"], "" if due["points_tested"] == 1 else "s") + "; ".join(
-            "%s: %s" % (label, ", ".join(names)) for label, names in (
-                ("hit, but not shown to take part", due["other_parts_hit"]),
-                ("faults", ["%d %s" % (n, kind) for kind, n in sorted(due["faults"].items())] or
-                 ["none"]),
-                ("not tried", due["not_tried"]),
-                ("build", [due["build"] or "not identified"])) if names)
-    report.unchecked.append("which parts take part in an operation, and the objectives in its "
-                            "strength")
-
-
-# ---- verifier/own_system.py ----------------------------------------------------------------------
-# What every run on a user's own system has: parts, taps and faults.
-PARTS_RECORD = "state/parts.ndjson"  # only if it has a line
-OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
-CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
-FOREVER = math.inf
-LATEST_AFTER_POINT_US = 4_000_000  # by then the sender may have given up on what was held
-
-
-class OwnSystem(Run):
-    """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
-    RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
-    ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
-    MORE_EVENTS = ("untapped",)  # only an exploration reads it
-    doubts: Spool[str]
-    messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
-    losses: Table[Tuple[str, str, Optional[int]], None]  # fate, tap, time
-    broadcasts: Spool[str]
-    part_records: Spool[Record]
-    parts: Dict[str, Record]
-    phases: Dict[str, int]
-    pauses: List[Tuple[int, int]]
-    overdue: List[str]
-    not_back: List[str]
-    late_by_stalls: List[str]
-
-    def __init__(self, archive: Archive, rules: int) -> None:
-        self.archive, self.defects = archive, collections.defaultdict(list)
-        self.rules, self.recorded_under = rules, recorded_under(archive)
-        self.coordinators, self.spawned, self.signers = set(), set(), 0
-        self.scheme, self.interactive = "none", False
-        self.client, self.keys, self.operations, self.faults = None, Table(), Table(), Spool()
-        self.events, self.interrupted = collections.defaultdict(Spool), False
-        self.doubts, self.proven, self.whole = Spool(), 0, False
-        self.terms: Terms = archive.json("environment.json")["terms"]
-        self.sequence = self.terms.get("sequence")
-        self.optional = self.sequence["optional"] is True if self.sequence else False
-        self.messages, self.losses, self.broadcasts = Spool(), Table(), Spool()
-        self.part_records = Spool()
-        self.phases, self.pauses = {}, []  # when each began; when the machine did not run
-        self.end, self.last_fault, self.last_return = 0, -1, 0
-        self.overdue, self.not_back, self.late_by_stalls = [], [], []  # parts
-        self.claims: Dict[str, str] = {}  # see Report.claims
-        self.unread_broadcasts = 0
-
-    def claim(self, name: str, state: str) -> None:
-        """The state that verdict.json must give a claim. Rules before 4 have none."""
-        if self.rules < CLAIM_RULES:
-            return
-        self.claims[name] = state
-        if state == "open":
-            self.doubts.append("the claim %s is open" % name)
-
-    def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
-        self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
-                  ("taps", self.load_taps), ("parts", self.load_parts))
-        self.whole = not any(self.defects.values())
-        self.load(("journal.json", self.load_journal_json))
-
-    def witnesses(self) -> Set[str]:
-        return {"tool-0"}
-
-    def keep(self, where: str, kind: str, event: Record) -> None:
-        if kind == "phase":
-            self.phases.setdefault(event["name"], event["t_us"])
-            self.pauses += [(integer(one, "from_us"), integer(one, "to_us"))
-                            for one in event.get("machine_paused") or []]
-            if event.get("series_full") is True:
-                self.claim("all-earlier-runs-compared", "waived")
-            if event.get("own_cores") is True and "signing" in self.terms:
-                self.claim("starvation-ruled-out", "waived")
-        super().keep(where, kind, event)
-
-    def begin_judging(self) -> bool:
-        """False if a record is damaged: an answer that is missing could have been any."""
-        if "settle" not in self.phases:
-            self.doubts.append("events.ndjson ends before the run did")
-        self.doubts += [defect for defects in self.defects.values() for defect in defects]
-        return self.whole
-
-    def ended(self, name: str, format_: str) -> Iterator[Tuple[str, Record]]:
-        """Its records, whose number the last one tells."""
-        records = Spool(self.archive.records(name, format_))
-        if not records or records[-1][1].get("record") != "end" or \
-                records[-1][1].get("records") != len(records) - 1:
-            raise Unreadable(name + ": its record count does not match its end record")
-        return records[:-1]
-
-    def load_taps(self) -> None:
-        ran = self.archive.json("environment.json")
-        known, self.parts = ran["taps"], ran["parts"]
-        for name, part in ran["parts"].items():
-            if not {"pid", "executable"} <= set(part) and "found" not in part:
-                raise Unreadable("environment.json does not say which process %s was" % name)
-        for where, record in self.ended("state/taps.ndjson", "roulette-taps"):
-            if record["record"] != "message" or record["tap"] not in known or \
-                    type(record["answer"]) is not bool:
-                raise Unreadable(where + ": not a valid tap message")
-            if text(record, "fate") == "held":
-                self.messages.append((record["tap"], record["answer"],
-                                      text(record, "method").split(","), integer(record, "t_us")))
-            self.broadcasts += record.get("transactions") or []
-            self.unread_broadcasts += record.get("transactions_omitted") is True
-            if record["fate"] in ("lost", "replaced"):
-                self.losses.add((record["fate"], record["tap"], integer(record, "t_us")))
-
-    def load_parts(self) -> None:
-        present = PARTS_RECORD in self.archive.files
-        for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
-            if record["record"] in ("restart-call", "restart-limit", "not-intercepted"):
-                continue  # an exploration plans from these
-            if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
-                raise Unreadable(where + ": not a valid record of a part")
-            text(record, "part")
-            integer(record, "t_us")
-            self.part_records.append(record)
-            if record["record"] == "died":
-                self.claim("only-planned-exits", "waived")
-
-    # ---- faults ----
-    @remembered
-    def fired(self) -> Spool[Fault]:
-        return Spool(fault for fault in self.faults if fault["fired"] is True)
-
-    def unproven(self, fault: Fault) -> str:
-        """Why no record shows it: nobody but its parent learns how a process died, so it was there,
-        was struck and is gone; at a message only when a tap held that message for it."""
-        if fault["fired"] is not True:
-            return "it did not fire"
-        proof, point = fault.get("proof"), fault["point"]
-        if not isinstance(proof, dict) or proof.get("send_result") != 0:
-            return "no signal was sent to its target"
-        sent, gone = integer(proof, "sent_us"), proof.get("reaped_us")
-        paused = fault["signal"] == "SIGSTOP"
-        if paused and not (proof.get("stopped") is True and
-                           (proof.get("continued") is True or fault["recover"] == "none")):
-            return "its target did not pause and resume"
-        if fault["signal"] == "delay":
-            given = fault.get("parameters")
-            asked = given.get("delay_ms") if isinstance(given, dict) else None
-            held_us = (fault.get("ready_us") or 0) - sent
-            if type(asked) is not int or asked < 1 or held_us < asked * 1000:
-                return "its message was not delayed for the stated time"
-        elif fault["signal"] == "overtake":
-            if not self.shows_overtaking(fault):
-                return "no later operation had the time to overtake its message"
-        elif fault["signal"] in CHAIN_FAULTS:
-            if chain_unproven(fault):
-                return chain_unproven(fault)
-            if fault["signal"] == "confirm" and not self.precedes_restart(fault):
-                return "the victim of the fault before it was not down"
-        elif fault["signal"] in NETWORK_FAULTS:
-            if network_unproven(fault):
-                return network_unproven(fault)
-        elif fault["signal"] in PROCEDURE_FAULTS:
-            if procedure_unproven(fault):
-                return "its record does not show what became of the procedure's programs"
-        elif fault["signal"] in BUILD_SWITCHES and switch_unproven(fault):
-            return "its record has no command for the next start, and shows no other image"
-        elif fault["signal"] in POD_REMOVALS and \
-                not isinstance((proof.get("seen") or {}).get("container_id"), str):
-            return "its container was not seen to end"
-        elif fault["signal"] == "overdraw":
-            if not self.shows_overdraft_attempt(fault):
-                return "the history has no two overlapping, answered orders of one customer"
-        elif fault["signal"] in CLIENT_FAULTS:
-            if "ended_by" in (proof.get("seen") or {}):
-                return "it ended before its third operation"
-            if fault.get("ready_us") is None or not any(
-                    self.shows_client_fault(fault, key)
-                    for key in (proof.get("seen") or {}).get("keys") or []):
-                return "the history does not have its requests and their answers"
-        elif not paused and (gone is None or gone < sent):
-            return "its target was not seen to exit"
-        if fault["signal"] == "power-loss" and not power_was_lost(proof):
-            return "the loss of its unsynced writes is not proven"
-        replaces = fault["signal"] in ERROR_ANSWERS
-        if replaces and not isinstance((proof.get("seen") or {}).get("error"), str):
-            return "its tap did not answer with an error"
-        loses = replaces or fault["signal"] in ("lose-request", "lose-answer")  # nobody is away
-        moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
-                   ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
-        for moment, at in moments:
-            # The tap's own record proves when it dropped a message. A busy tool hears of it later.
-            may_be_late = loses and moment == "reaped" and self.rules >= NONCE_RULES
-            if at is not None and not any(
-                    -NEAR_US <= when - at <= (math.inf if may_be_late else NEAR_US)
-                    for when in self.moments(fault, moment)):
-                return "the tool's log does not show that it was %s" % moment
-        if loses and ("replaced" if replaces else "lost", fault["victim"], gone) not in self.losses:
-            return "its tap has no record of the loss"
-        timed = point.endswith(".at_time")
-        why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
-        return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
-
-    def precedes_restart(self, fault: Fault) -> bool:
-        crashes = [one for one in self.faults if one["fault_id"] + 1 == fault["fault_id"]]
-        return bool(crashes) and all(
-            one["fired"] is True and one["proof"]["sent_us"] <= fault["proof"]["sent_us"] and
-            (one.get("restarted_us") or FOREVER) >= ready_at(fault) for one in crashes)
-
-    @remembered
-    def by_key(self) -> Groups[object, Request]:
-        """The requests of each key, without its polls."""
-        return Groups((one.key, one) for one in self.operations.values() if one.intent not in GETS)
-
-    @remembered
-    def calls(self) -> Groups[object, Record]:
-        return Groups((as_key(one.get("fault_id")), one) for one in self.part_records)
-
-    @remembered
-    def held_times(self, tap: str, answer: bool, method: str) -> Sorted[int]:
-        return Sorted(one[3] for one in self.messages
-                      if one[:2] == (tap, answer) and method in one[2])
-
-    @remembered
-    def fault_times(self, point: str) -> Sorted[int]:
-        return Sorted(fault["proof"]["sent_us"] for fault in self.faults
-                      if fault["fired"] is True and fault["point"] == point)
-
-    @remembered
-    def data_changes(self, part: str, how: str) -> Tuple[float, Groups[object, Record]]:
-        """When its data was first copied, and the records of this change by fault."""
-        own = Spool(one for one in self.part_records if one["part"] == part)
-        return (min((one["t_us"] for one in own if one["record"] == "copied"), default=FOREVER),
-                Groups((as_key(one["fault_id"]), one) for one in own if one["record"] == how))
-
-    def shows_client_fault(self, fault: Fault, key: object) -> bool:
-        """Two copies that were open at once, or a retry long after an acceptance; all answered."""
-        answered = [one for one in self.by_key()[as_key(key)] if
-                    one.status is not None and one.intent in ("new", "duplicate", "retry")]
-        own = [one for one in answered
-               if fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)]
-        if fault["signal"] == "duplicate":
-            copies = [one for one in own if one.intent != "retry"]
-            return any(a.told == "accepted" and b.invoked <= a.ended and a.invoked <= b.ended
-                       for a, b in itertools.permutations(copies, 2))
-        age_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
-        accepted = min((one.ended for one in answered if one.told == "accepted"), default=FOREVER)
-        return any(one.intent == "retry" and accepted <= one.invoked - age_us and
-                   (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
-                   for one in own)
-
-    def shows_overdraft_attempt(self, fault: Fault) -> bool:
-        """It names its orders pair by pair. Both of a pair were answered, and one was accepted."""
-        keys = (fault["proof"].get("seen") or {}).get("keys") or []
-        firsts = [[one for one in self.by_key()[as_key(key)] if
-                   one.intent == "new" and one.told in ("accepted", "refused") and
-                   fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)] for key in keys]
-        return fault.get("ready_us") is not None and len(keys) == OVERDRAW_ORDERS and any(
-            a.key != b.key and "accepted" in (a.told, b.told) and
-            a.invoked <= b.ended and b.invoked <= a.ended
-            for left, right in zip(firsts[::2], firsts[1::2]) for a in left[:1] for b in right[:1])
-
-    def shows_overtaking(self, fault: Fault) -> bool:
-        """An operation began during the hold; in its first half, if the hold met its limit."""
-        seen, sent = fault["proof"].get("seen") or {}, fault["proof"]["sent_us"]
-        ready = fault.get("ready_us") or 0
-        limit_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
-        overtaken = seen.get("ended_by") == "overtaken" and \
-            sent <= seen.get("progress_us", -1) <= ready
-        latest = ready if overtaken else sent + limit_us / 2
-        return (overtaken or ready - sent >= limit_us) and any(
-            one.intent == "new" and sent <= one.invoked <= latest
-            for key in seen.get("keys") or [] for one in self.by_key()[as_key(key)])
-
-    def missed(self, fault: Fault) -> str:
-        """Why a fault at a point is not shown to have hit there."""
-        point, sent = fault["point"], fault["proof"]["sent_us"]
-        if CALL_POINT.match(point):
-            calls = [one["t_us"] for one in self.calls()[fault["fault_id"]] if fault.get("hit") and
-                     (one["record"], one.get("fault_id"), one.get("point"), one.get("sequence")) ==
-                     ("call", fault["fault_id"], point, fault["hit"].get("sequence")) and
-                     one["t_us"] <= sent]
-            if not calls:
-                return "no record shows the system call that triggered it"
-            held_since = calls[0]
-        else:
-            tap, rest = point.split(".", 1)
-            method, side, _ = rest.rsplit(".", 2)
-            times = self.held_times(tap, side == "answer", method)
-            held, struck = times.count_up_to(sent), self.fault_times(point).count_up_to(sent)
-            if not fault.get("hit") or held < struck:
-                return "no tap recorded the message that triggered it"
-            held_since = times[held - 1]
-        if fault["hit"].get("reached_us") is not None:
-            held_since = min(held_since, integer(fault["hit"], "reached_us"))
-        if self.rules >= CLAIM_RULES and not takes_nothing_down(fault) and \
-                sent - held_since > LATEST_AFTER_POINT_US:
-            return "it was sent too long after its point"
-        relation = fault.get("sender_relation")
-        intended = self.terms.get("other_instance") or fault["role"] in ("(receiver)", "(leader)")
-        if self.recorded_under > FIRST_RULES and not takes_nothing_down(fault) and not (
-                relation == "other-program" or relation == "other-instance-intended" and intended or
-                relation == "victim" and fault.get("sender") == fault["victim"]):
-            return "it may have missed the instance that sent the message"
-        return ""
-
-    def data_unchanged(self, fault: Fault) -> str:
-        """A wipe or a rollback must have changed files while the part was dead."""
-        how, proof = fault["recover"], fault["proof"]
-        first_copy, changes = self.data_changes(fault["victim"], how)
-        copied = first_copy < proof["sent_us"]
-        changed = any(one["files"] > 0 and
-                      gone_at(fault) <= one["t_us"] <= (fault.get("restarted_us") or 0)
-                      for one in changes[fault["fault_id"]])
-        if how == "wiped" and not changed or how == "rolled-back" and not (changed and copied):
-            return "no record shows that its data was " + how
-        return ""
-
-    def weigh_fault(self, fault: Fault) -> None:
-        why = self.unproven(fault)
-        if why and not (self.optional and fault["fired"] is not True):
-            self.doubts.append("%s: fault %d: %s" % (fault["where"], fault["fault_id"], why))
-        self.proven += not why
-        if fault["fired"] is not True:
-            return
-        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
-        until = self.end if back is None else back
-        self.last_fault = max(self.last_fault, gone)
-        if stays_down(fault):
-            return
-        self.last_return = max(self.last_return, until)
-        within = self.return_allowance(fault)
-        overrun = 0 if within is None or keeps_running(fault) else until - gone - within
-        if back is None and fault.get("stays_away"):
-            self.overdue.append(fault["victim"])
-        elif overrun > 0:
-            stalled = deadlines_of(self).is_in_doubt(gone, until, overrun)
-            (self.late_by_stalls if stalled else self.overdue).append(fault["victim"])
-        elif back is None:
-            self.not_back.append(fault["victim"])
-
-    def unproven_return(self, fault: Fault) -> Optional[int]:
-        """The objective of a part that only an open port showed to be back, which may be a proxy's;
-        then a success has to show it. Otherwise None."""
-        if fault["fired"] is not True or keeps_running(fault) or stays_down(fault) or \
-                fault["victim"] in self.terms.get("proven_ready", []) or \
-                "ready_by" in fault["proof"].get("seen", {}):
-            return None
-        return self.return_allowance(fault)
-
-    # ---- a sequence of faults ----
-    def cell_of(self, fault: Fault) -> int:
-        """The id of the first fault of its cell. A `during_recovery` rule has exactly one fault."""
-        before = 0
-        while self.sequence and fault["rule"] - before in self.sequence["during_recovery"]:
-            before += 1
-        return fault["fault_id"] - before
-
-    @remembered
-    def cells(self) -> Groups[int, Fault]:
-        return Groups((self.cell_of(fault), fault) for fault in self.faults
-                      if self.sequence and fault["fired"] is True)
-
-    def return_allowance(self, fault: Fault) -> Optional[int]:
-        """The objective of its victim, or None. A `during_recovery` fault that interrupts the
-        return within that time starts the time anew when it is over."""
-        objective = self.terms["returns_within_us"].get(fault["victim"])
-        sent, back = fault["proof"]["sent_us"], fault["ready_us"]
-        if not self.sequence or objective is None:
-            return objective
-        allowed = objective
-        reaped, restarted = fault["proof"].get("reaped_us"), fault.get("restarted_us")
-        if reaped is not None and restarted is not None:
-            allowed += restarted - reaped  # the run itself kept it down
-        for later in self.cells()[self.cell_of(fault)]:
-            if later["ready_us"] is None or later["fault_id"] <= fault["fault_id"]:
-                continue
-            began = later["proof"]["sent_us"]
-            if (back is None or began < back) and began - sent <= allowed:
-                allowed = max(allowed, later["ready_us"] - sent + objective)
-        return allowed
-
-    def weigh_sequence(self, first_success: Callable[[float], float]) -> None:
-        """`first_success(t)`: the earliest time at which an operation can have succeeded that was
-        first sent at t or later; FOREVER if none did."""
-        if self.optional and self.faults and not self.proven:
-            self.doubts.append("no fault was proven")
-        if self.sequence and self.sequence.get("survey"):
-            self.doubts.append("it was a survey")
-        next_began = FOREVER
-        for first, faults in reversed(Sorted(self.cells().items(), first_of)):
-            sent = [fault["proof"]["sent_us"] for fault in faults]
-            over = max(sent + [fault["ready_us"] or 0 for fault in faults])
-            success = first_success(over)
-            if success == FOREVER or success > next_began:
-                self.doubts.append("no new operation succeeded after fault %d" % first)
-            next_began = min(sent)
-
-
-# ---- verifier/own_verdict.py ---------------------------------------------------------------------
-# The checks of a verdict that every workload on a user's own system shares.
-
-def check_ending(system: OwnSystem, report: Report, verdict: Verdict) -> None:
-    """What a verdict may say at all, given its own invariants and the run's end."""
-    word = verdict["verdict"]
-    if word not in ("pass", "fail", "inconclusive"):
-        report.find("verdict.json: %r is not a valid verdict" % word)
-    for one in verdict["invariants"]:
-        if one["status"] == "fail" and (word != "fail" or not one["violations"]):
-            report.find("verdict.json: %s, though %s failed" % (word, one["id"]))
-        elif one["status"] != "fail" and one["violations"]:
-            report.find("verdict.json: %s lists violations and did not fail" % one["id"])
-    if (word == "pass") == bool(verdict["reasons"]):
-        report.find("verdict.json: %s, with %d reasons" % (word, len(verdict["reasons"])))
-    if not system.defects["journal.json"]:
-        journal = system.journal
-        if verdict["schedule_hash"] != journal["schedule_hash"]:
-            report.find("verdict.json: its schedule_hash differs from journal.json")
-        if word == "pass" and (journal["interrupted"] is not False or journal["problems"] or
-                               journal["unasked_exits"]):
-            report.find("verdict.json: pass, but the run did not end normally (journal.json)")
-
-
-def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations: str,
-                 due: List[int]) -> None:
-    load, faults = verdict["load"], verdict["faults"]
-    stated = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
-                                      "indeterminate")]
-    stated += [faults["requested"], faults["fired"], faults["proven"]]
-    due = due + [len(system.faults), sum(fault["fired"] is True for fault in system.faults),
-                 system.proven]
-    points = collections.Counter(fault["point"] for fault in system.faults
-                                 if not system.unproven(fault))
-    if stated != due or faults["by_point"] != points:
-        report.find("verdict.json: it counts %s and faults as %s, the records as %s" %
-                    (operations, stated, due))
-
-
-def check_result(system: OwnSystem, report: Report, verdict: Verdict,
-                 violations: List[str]) -> None:
-    """A failure needs a violation, and a pass needs records without a doubt."""
-    report.claims.update(system.claims)
-    violations = violations + ["the claim %s is violated" % name
-                               for name, state in sorted(system.claims.items())
-                               if state == "violated"]
-    if (verdict["verdict"] == "fail") != bool(violations):
-        report.find("verdict.json says %s; violations found here: %d" %
-                    (verdict["verdict"], len(violations)))
-    doubts = [unlike_the_tools(system.archive, name, says) for name, says in (
-        ("environment.json", system.ENVIRONMENT), ("journal.json", JOURNAL_SAYS),
-        ("verdict.json", VERDICT_SAYS))]
-    doubts += [name + " is not a known record" for name in system.archive.files if
-               name.startswith("state/") and name not in system.RECORDS]
-    for doubt in itertools.chain(system.doubts, doubts):
-        if doubt and verdict["verdict"] == "pass":
-            report.find(doubt + ", yet verdict.json says pass")
-    report.violations += violations
-    report.count("faults with a proof", system.proven)
-    if verdict["verdict"] == "pass":
-        report.proven_rules = {fault["rule"] for fault in system.faults} - \
-            {fault["rule"] for fault in system.faults if system.unproven(fault)}
-
-
-# ---- verifier/procedures.py ----------------------------------------------------------------------
-# The claims about a run's procedures and upgrades, derived again.
-# For a time: when an operation that was first sent then or later succeeded; FOREVER if none did.
-SuccessAfter = Callable[[float], float]
-
-
-def gravest(states: List[str]) -> str:
-    return min(states, key=("violated", "open", "waived", "shown").index)
-
-
-def met_other_fault(others: List[Fault], step: ProcedureStep) -> bool:
-    def end(fault: Fault) -> float:
-        unready = fault.get("ready_us") is None and takes_nothing_down(fault)
-        return gone_at(fault) if unready else ready_at(fault)
-    return any(one["proof"]["sent_us"] <= step.end and end(one) >= step.start for one in others)
-
-
-def procedure_failure(system: OwnSystem, fault: Fault, plan: Record) -> Optional[str]:
-    """The state that a failure gives the claim, unless another fault explains it."""
-    others = [one for one in system.fired() if one["where"] != fault["where"]]
-    failures: Dict[str, int] = collections.Counter()
-    for step in procedure_steps(fault):
-        hangs = step.result == "timeout"
-        if not (hangs or step.result == "failed") or met_other_fault(others, step):
-            continue
-        failures[step.program] += not hangs
-        if not hangs and failures[step.program] < plan["attempts"]:
-            continue
-        never_worked = all(one["proof"]["sent_us"] > step.end for one in others)
-        stalled = hangs and deadlines_of(system).is_in_doubt(step.start, step.end,
-                                                             (step.end - step.start) // 2)
-        return "open" if never_worked or stalled else "violated"
-    return None
-
-
-def procedure_is_complete(fault: Fault, plan: Record) -> bool:
-    last = procedure_steps(fault)[-1]
-    due = "undo" if fault["signal"] == "undo-procedure" else "check" if plan["check"] else "command"
-    return (last.program, last.result) == (due, "ok")
-
-
-def weigh_procedures(system: OwnSystem, plans: Record, proven: List[Fault],
-                     success_after: SuccessAfter, keeps_threshold: bool) -> None:
-    states = []
-    removed_at: Dict[str, float] = {}
-    for fault in proven:
-        if fault["signal"] not in PROCEDURES or fault["victim"] not in plans:
-            continue
-        plan = plans[fault["victim"]]
-        complete = procedure_is_complete(fault, plan)
-        works = complete and success_after(ready_at(fault)) < FOREVER
-        states.append(procedure_failure(system, fault, plan) or ("shown" if works else "open"))
-        if complete and plan["removes"] and fault["signal"] == "procedure":
-            removed_at.setdefault(fault["victim"], ready_at(fault))
-    if states:
-        system.claim("procedures-complete", gravest(states))
-    if removed_at:
-        probed = keeps_threshold and any(
-            one.get("probe") == "threshold-enforced" and
-            one["proof"]["sent_us"] >= max(removed_at.values()) for one in proven)
-        system.claim("removed-members-excluded",
-                     "shown" if probed else "waived" if system.optional else "open")
-
-
-def needed_both_builds(system: OwnSystem, started_by_run: List[str], proven: List[Fault],
-                       switches: List[Fault], success_after: SuccessAfter) -> bool:
-    """A digest was signed while neither build had enough members for that."""
-    absences: List[Tuple[str, float, float]] = [
-        (one["victim"], gone_at(one), one.get("restarted_us") or FOREVER) for one in proven
-        if one["signal"] == "SIGSTOP" or
-        one["victim"] in started_by_run and one["proof"].get("reaped_us") is not None]
-    # The run does not decide when a container starts.
-    unclear = [(one["proof"]["sent_us"], ready_at(one)) for one in switches
-               if seen_images(one, "before")]
-    changes = sorted({FOREVER, *(time for _, start, end in absences for time in (start, end)),
-                      *(time for times in unclear for time in times)})
-    signing = system.terms["signing"]
-    for start, end in zip(changes, changes[1:]):
-        if success_after(start) >= end or any(sent <= start and end <= ready
-                                              for sent, ready in unclear):
-            continue
-        builds = {one["victim"]: one["signal"] for one in switches
-                  if (one.get("restarted_us") or 0) <= start}
-        absent = {part for part, gone, back in absences if gone <= start and end <= back}
-        present = collections.Counter(builds.get(member) == "upgrade"
-                                      for member in signing["members"] if member not in absent)
-        if max(present.values(), default=0) < signing["threshold"] <= sum(present.values()):
-            return True
-    return False
-
-
-def weigh_maintenance(system: OwnSystem, success_after: SuccessAfter,
-                      keeps_threshold: bool = False) -> None:
-    """`keeps_threshold`: the invariant `threshold-enforced` has passed."""
-    terms = system.terms.get("maintenance")
-    if terms is None:
-        return
-    proven = [fault for fault in system.faults if not system.unproven(fault)]
-    weigh_procedures(system, terms["procedures"], proven, success_after, keeps_threshold)
-    switches = sorted((one for one in proven
-                       if one["signal"] in BUILD_SWITCHES and one.get("restarted_us") is not None),
-                      key=lambda one: one.get("restarted_us") or 0)
-    if not switches:
-        return
-    shown = all(one.get("ready_us") is not None and success_after(ready_at(one)) < FOREVER
-                for one in switches)
-    signing = system.terms.get("signing")
-    if signing and signing["threshold"] > 1 and \
-            any(one["victim"] in signing["members"] for one in switches):
-        shown = shown and needed_both_builds(system, terms["started_by_run"], proven, switches,
-                                             success_after)
-    system.claim("builds-work-together", "shown" if shown else "open")
 
 
 # ---- verifier/transaction_nonces.py --------------------------------------------------------------
@@ -5329,1269 +1710,204 @@ def der_signature(item: bytes) -> Optional[Tuple[int, int]]:
     return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
 
 
-def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int, bool]]:
-    """(r, s, whether it is BIP 340) of each signature of one input."""
+def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int]]:
+    """(r, s) of each ECDSA or BIP 340 signature of one input."""
     items = witness[:-1] if len(witness) >= 2 and witness[-1][:1] == b"\x50" else witness  # annex
     if len(items) >= 2:  # a script path ends in the script and a control block
         control = items[-1]
         is_control = len(control) >= 33 and len(control) % 32 == 1 and control[0] & 0xFE == 0xC0
         items = items[:-2] if is_control else []
-    schnorr = [(int.from_bytes(one[:32], "big"), int.from_bytes(one[32:64], "big"), True)
+    schnorr = [(int.from_bytes(one[:32], "big"), int.from_bytes(one[32:64], "big"))
                for one in items if len(one) in (64, 65)]
     pushes = []
     while script and script[0] <= 75 and script[0] < len(script):
         pushes.append(script[1:1 + script[0]])
         script = script[1 + script[0]:]
-    return schnorr or [(*one, False) for one in map(der_signature, pushes + witness) if one]
-
-
-# ---- verifier/payout_time.py ---------------------------------------------------------------------
-# Whether a payout service paid in time, and as often after its faults as before them.
-# chaos/workload/payments/judge/after_faults.cpp explains these.
-LEAST_GRACE_US, MOST_GRACE_US, FEWEST_ORDERS = 1000000, 5000000, 5
-
-
-class PaymentClock:
-    """The time that counts towards paid_within_s. It starts anew after each outage."""
-
-    def __init__(self, outages: Iterable[Span], holds: List[Span], deadlines: Deadlines) -> None:
-        self.holds, self.deadlines = holds, deadlines
-        self.totals = list(itertools.accumulate(until - since for since, until in holds))
-        self.fault_free: List[Span] = []
-        since: float = 0
-        for gone, back in sorted(outages):
-            if gone > since:
-                self.fault_free.append((since, gone))
-            since = max(since, back)
-        self.fault_free.append((since, math.inf))
-        self.ends = [until for _, until in self.fault_free]
-
-    def held(self, start: float, until: float) -> float:
-        def before(at: float) -> float:
-            last = bisect.bisect_left(self.holds, (at,)) - 1
-            return 0 if last < 0 else self.totals[last] - max(0, self.holds[last][1] - at)
-        return max(0, before(until) - before(start))
-
-    def counted(self, start: float, until: float) -> float:
-        return until - start - max(self.held(start, until), self.deadlines.held(start, until))
-
-    def deadline(self, start: int, until: int, allowed: int) -> int:
-        """When so much time was counted, or else `until`."""
-        low = start
-        while low < until:
-            middle = (low + until) // 2
-            if self.counted(start, middle) < allowed:
-                low = middle + 1
-            else:
-                until = middle
-        return until
-
-    def overruns(self, start: float, until: float, allowed: int) -> Iterator[bool]:
-        """For each wait between two outages that was too long: whether no stall explains it."""
-        for index in range(bisect.bisect_left(self.ends, start), len(self.ends)):
-            since, to = max(self.fault_free[index][0], start), min(self.ends[index], until)
-            if since > to:
-                return
-            overrun = self.counted(since, to) - allowed
-            if overrun > 0:
-                yield not self.deadlines.is_in_doubt(since, to, overrun)
-
-
-class SettledOrder(NamedTuple):
-    """An order that was paid once, or that was refused, failed or never delivered."""
-    sent: int
-    settled: int
-    paid: bool
-
-
-class Share(NamedTuple):
-    orders: int
-    unpaid: int
-
-
-def share_of(orders: Iterable[SettledOrder]) -> Share:
-    count = unpaid = 0
-    for one in orders:
-        count, unpaid = count + 1, unpaid + (not one.paid)
-    return Share(count, unpaid)
-
-
-def ends_unpaid(orders: Spool[SettledOrder]) -> bool:
-    return max((one.sent for one in orders if not one.paid), default=-1) > \
-        max((one.sent for one in orders if one.paid), default=-1)
-
-
-def is_shortfall(before: Share, after: Share) -> bool:
-    """If some were unpaid before too: the one-sided z-test of two proportions at 5%."""
-    if before.unpaid == 0:
-        return after.unpaid > 0
-    excess = float(after.unpaid * before.orders - before.unpaid * after.orders)
-    orders, unpaid = before.orders + after.orders, before.unpaid + after.unpaid
-    return excess > 0 and excess * excess * float(10 * orders) > \
-        float(27 * before.orders * after.orders) * float(unpaid * (orders - unpaid))
-
-
-def is_below_beyond_chance(share: Share, percent: int) -> bool:
-    """The one-sided z-test of a proportion at 5%, less half an order for continuity."""
-    excess = float(100 * share.unpaid - (100 - percent) * share.orders - 50)
-    return excess > 0 and \
-        excess * excess * 10 > float(27 * share.orders * percent * (100 - percent))
-
-
-def touches_none(spans: Iterable[Span]) -> Callable[[SettledOrder], bool]:
-    end = latest_end(spans)
-    return lambda order: end(order.settled) < order.sent
-
-
-def with_grace(outages: Iterable[Span], paid_sent: Sorted[int]) -> Iterator[Span]:
-    """A service may refuse until it pays its first new order, within bounds."""
-    for gone, back in outages:
-        first = paid_sent.count_below(back)
-        grace = paid_sent[first] - back - 1 if first < len(paid_sent) else 0
-        yield gone, back + min(max(grace, LEAST_GRACE_US), MOST_GRACE_US)
-
-
-def whole_run_share(orders: Spool[SettledOrder], faults: Iterable[Span],
-                    holds: List[Span]) -> Tuple[Share, int]:
-    """Outside `faults` and holds, and since when: the start has the grace of a recovery."""
-    warm = min((one.sent + (0 if one.paid else MOST_GRACE_US) for one in orders), default=0)
-    outside = touches_none(itertools.chain(
-        faults, ((since, until + LEAST_GRACE_US) for since, until in holds)))
-    return share_of(one for one in orders if one.sent >= warm and outside(one)), warm
-
-
-def shares_of(orders: Spool[SettledOrder], first_fault: Optional[int], faults: Iterable[Span],
-              holds: List[Span]) -> Tuple[Share, Share, bool]:
-    """Before the first fault; since then, outside `faults`; whether that is outside holds too."""
-    fault = first_fault or 0
-    baseline = max((one.sent for one in orders if one.paid and one.settled < fault), default=-1)
-    outside = touches_none(faults)
-    later = Spool(one for one in orders if one.sent >= fault and outside(one))
-    calm = share_of(filter(touches_none((since, until + LEAST_GRACE_US) for since, until in holds),
-                           later))
-    is_calm = calm.orders >= FEWEST_ORDERS
-    first_paid = min((one.sent for one in orders if one.paid), default=0)
-    return (share_of(one for one in orders if first_paid <= one.sent <= baseline),
-            calm if is_calm else share_of(later), is_calm)
-
-
-# ---- verifier/payout_coins.py --------------------------------------------------------------------
-# Where the coins of a payout service went, other than to its orders: strangers and fees.
-MOST_MONEY_SAT = 21 * 10**14
-MAGNITUDE, ORDINARY_FEE_RATE = 10, 50  # see chaos/workload/payments/judge/coins.cpp
-
-
-class Mined(NamedTuple):
-    txid: str
-    height: int
-    vsize: int
-    inputs: List[str]
-    outputs: List[Tuple[int, bytes]]
-
-
-class NodeWord(NamedTuple):
-    """What the node said of a transaction, beyond its bytes."""
-    seen: int
-    spent: Optional[int]
-    from_wallet: bool
-    explained: List[int]  # the outputs to the wallet and to declared destinations
-
-
-class UsualCoins(NamedTuple):
-    """The highest figures in the first run of the series that paid."""
-    outputs: int  # of a payment, without a known purpose and not taken for change
-    fee_rate: Optional[int]
-
-
-class Spend(NamedTuple):
-    """A transaction of the service."""
-    txid: str
-    height: int
-    vsize: int
-    pays_order: bool
-    pays_any_order: bool  # also one of an earlier run
-    from_wallet: bool
-    in_baseline: bool
-    fee: Optional[int]
-    others: List[int]  # the amounts of outputs without a known purpose
-
-
-def mined(tx: Transaction, height: int) -> Mined:
-    return Mined(tx.txid, height, (3 * len(tx.stripped) + len(tx.raw) + 3) // 4,
-                 [one[0] for one in tx.inputs], tx.outputs)
-
-
-class NodeFacts:
-    """state/payments.ndjson"""
-
-    def __init__(self, records: Iterable[Tuple[str, Record]],
-                 script_of: Callable[[str], bytes]) -> None:
-        self.script_of = script_of
-        self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
-        self.lapses: Table[str, List[Tuple[int, int, int]]] = Table()  # gone, absent, seen
-        self.transactions: Table[str, NodeWord] = Table()
-        self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
-        self.earlier_compared = 0
-        self.earlier_signatures: Table[int, int] = Table()  # s, by r
-        self.usual: Optional[UsualCoins] = None
-        take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
-                "earlier": self.take_earlier, "compared": self.take_count,
-                "signature": self.take_signature, "forgotten": self.take_forgotten,
-                "lapse": self.take_lapse, "usual": self.take_usual, "answer": self.take_answer,
-                "silence": self.take_silence}
-        for where, record in records:
-            integer(record, "t_us")
-            if not take[record["record"]](record):
-                raise Unreadable(where + ": not a valid record of a payment")
-
-    def take_arrival(self, record: Record) -> bool:
-        key, times = text(record, "key"), (integer(record, "absent_us"), integer(record, "seen_us"))
-        is_new = key not in self.arrivals
-        self.arrivals[key] = times
-        return is_new and 0 <= times[0] <= times[1]
-
-    def take_forgotten(self, record: Record) -> bool:
-        """No result depends on it."""
-        text(record, "key")
-        return True
-
-    def take_answer(self, record: Record) -> bool:
-        """No result depends on it."""
-        return 0 <= integer(record, "asked_us") <= integer(record, "answered_us")
-
-    def take_silence(self, record: Record) -> bool:
-        """No result depends on it."""
-        return 0 <= integer(record, "from_us") <= integer(record, "to_us")
-
-    def take_lapse(self, record: Record) -> bool:
-        key = text(record, "key")
-        gone, absent, seen = (integer(record, one) for one in ("gone_us", "absent_us", "seen_us"))
-        self.lapses[key] = [*self.lapses.get(key, []), (gone, absent, seen)]
-        return 0 <= gone <= absent <= seen
-
-    def take_usual(self, record: Record) -> bool:
-        is_new, rate = self.usual is None, record.get("fee_rate")
-        self.usual = UsualCoins(integer(record, "outputs"), rate)
-        return is_new and self.usual.outputs >= 0 and (
-            rate is None or is_whole(rate) and rate <= MOST_MONEY_SAT)
-
-    def take_count(self, record: Record) -> bool:
-        self.earlier_compared = integer(record, "orders")
-        return self.earlier_compared >= 0
-
-    def take_signature(self, record: Record) -> bool:
-        r, s = text(record, "r"), text(record, "s")
-        self.earlier_signatures.setdefault(int(r, 16), int(s, 16))
-        return len(r) == len(s) == 64
-
-    def take_earlier(self, record: Record) -> bool:
-        is_small = record.get("owed") in (None, "")  # as in the judge, where 0 or [] is a defect
-        owed = integer(record, "owed_sat") if is_small else big_amount(record, "owed")
-        order = OwedOrder(text(record, "run"), text(record, "key"), owed, record.get("txids") or [])
-        self.earlier.orders[self.script_of(text(record, "address"))] = order
-        return order.owed >= 0 and bool(order.run)
-
-    def take_transaction(self, record: Record) -> bool:
-        txid, spent = text(record, "txid"), record.get("spent_sat")
-        word = NodeWord(integer(record, "seen_us"), spent, record.get("from_wallet") is True,
-                        (record.get("own") or []) + (record.get("declared") or []))
-        is_new = txid not in self.transactions
-        self.transactions[txid] = word
-        return is_new and word.seen >= 0 and (
-            spent is None or is_whole(spent) and spent <= MOST_MONEY_SAT)
-
-
-class Coins:
-    """The service's transactions pay an order, spend from its wallet, or spend their change."""
-
-    def __init__(self, terms: Terms, ordered: Table[bytes, str], earlier: OrderBook,
-                 first_run: Optional[UsualCoins]) -> None:
-        self.first_run = first_run
-        self.terms, self.ordered, self.earlier = terms, ordered, earlier.orders
-        self.spends: Spool[Spend] = Spool()
-        self.change: Table[str, None] = Table()  # perhaps: no wallet says whose they are
-
-    def take(self, tx: Mined, word: NodeWord, in_baseline: bool) -> None:
-        pays_order = any(script in self.ordered for _, script in tx.outputs)
-        if not (pays_order or word.from_wallet or any(one in self.change for one in tx.inputs)):
-            return
-        others = {vout: amount for vout, (amount, script) in enumerate(tx.outputs)
-                  if amount and script not in self.ordered and script not in self.earlier and
-                  vout not in word.explained}
-        for vout in () if word.from_wallet else others:
-            self.change.add("%s:%d" % (tx.txid, vout))
-        fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)
-        pays_any = pays_order or any(script in self.earlier for _, script in tx.outputs)
-        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, pays_any,
-                                 word.from_wallet, in_baseline, fee if fee >= 0 else None,
-                                 list(others.values())))
-
-    def outputs(self) -> Iterator[Tuple[bool, str]]:
-        """(whether it is a violation and not only a doubt, what), here and in fees()."""
-        if self.terms.get("wallet") == "named":
-            return self.wallet_outputs()
-        return iter(()) if self.terms.get("wallet") == "shared" else self.output_shapes()
-
-    def wallet_outputs(self) -> Iterator[Tuple[bool, str]]:
-        """Up to its first payment, a service may be paying the orders of an earlier run."""
-        first = next((one.height for one in self.spends if one.pays_order), None)
-        for one in self.spends:
-            if not one.from_wallet and (one.pays_order or one.fee is None):
-                yield False, "%s is not shown to spend from the named wallet" % one.txid
-            elif one.from_wallet and one.others:
-                yield first is not None and one.height > first, \
-                    "%s pays %d sat from the wallet to strangers" % (one.txid, sum(one.others))
-
-    def output_shapes(self) -> Iterator[Tuple[bool, str]]:
-        """Without a wallet, one output is taken for change."""
-        usual: Dict[Tuple[bool, bool], Tuple[int, int]] = {
-            (pays, own): (0 if own else 1, 0) for pays in (False, True) for own in (False, True)}
-        for one in (one for one in self.spends if one.in_baseline):
-            count, amount = usual[one.pays_any_order, one.from_wallet]
-            usual[one.pays_any_order, one.from_wallet] = (max(count, len(one.others)),
-                                                          max(amount, sum(one.others)))
-        for one in self.spends:
-            count, amount = usual[one.pays_any_order, one.from_wallet]
-            if self.first_run and one.pays_any_order:
-                count = min(count, self.first_run.outputs + (not one.from_wallet))
-            if len(one.others) > count or one.from_wallet and not one.pays_any_order and \
-                    sum(one.others) > MAGNITUDE * amount:
-                yield False, "%s pays more to unknown addresses than is usual" % one.txid
-
-    def fees(self) -> Iterator[Tuple[bool, str]]:
-        most, wallet = self.terms.get("max_fee_sat"), self.terms.get("wallet")
-        usual = max((one.fee // one.vsize for one in self.spends
-                     if one.in_baseline and one.fee is not None), default=None)
-        first = self.first_run.fee_rate if self.first_run else None
-        usual = min((one for one in (usual, first) if one is not None), default=None)
-        for one in self.spends:
-            if wallet == "shared" and not one.pays_order:
-                continue
-            if most and (one.pays_order or one.from_wallet and wallet == "named"):
-                if one.fee is None:
-                    yield False, "the inputs of %s are not recorded" % one.txid
-                elif one.fee > most:
-                    yield True, "%s pays a fee of %d sat" % (one.txid, one.fee)
-            elif usual is not None and \
-                    (one.fee or 0) // one.vsize > max(ORDINARY_FEE_RATE, MAGNITUDE * usual):
-                yield False, "%s pays over ten times the usual fee rate" % one.txid
-
-
-# ---- verifier/payout_customers.py ----------------------------------------------------------------
-# The balances of a payout service's customers, held against the orders that the blocks pay.
-CUSTOMERS_RECORD = "state/customers.ndjson"  # only if the file has `customers`
-BASIS_POINTS = 10000
-
-
-class ChargedOrder(NamedTuple):
-    key: str
-    amount: int
-    arrived: int  # at its address, by the blocks
-    has_ended: bool
-    ended: int  # since when its customer's balance could settle; 0 if it needs no time
-    first: Optional[Tuple[int, int]]  # its first request, if that was accepted or refused
-
-
-def stated_balance(record: Record, name: str) -> Optional[int]:
-    if record.get(name) is None:
-        return None
-    if not re.fullmatch(r"0|-?[1-9][0-9]{0,99}", text(record, name)):
-        raise ValueError("%s is not a balance" % name)
-    return int(record[name])
-
-
-class Customer:
-    def __init__(self, record: Record) -> None:
-        self.name = text(record, "customer")
-        self.opening, self.left = stated_balance(record, "balance"), stated_balance(record, "left")
-        self.held = stated_balance(record, "held") or 0
-        self.listed, self.raced, self.unsettled = (
-            record.get(name) is True for name in ("listed", "raced", "unsettled"))
-        self.asked: Optional[int] = None  # for its closing balance
-        self.closing: Optional[int] = None
-        self.held_at_end = 0
-        self.interim: List[Tuple[int, int]] = []  # when it was asked for, and the balance
-
-    def watch(self, record: Record) -> None:
-        asked, balance = integer(record, "asked_us"), stated_balance(record, "balance")
-        if balance is None or self.interim and self.interim[-1][0] > asked:
-            raise ValueError("an interim balance is missing, or out of order")
-        self.interim.append((asked, balance))
-
-    def close(self, record: Record) -> None:
-        self.asked, self.closing = integer(record, "asked_us"), stated_balance(record, "balance")
-        self.held_at_end = stated_balance(record, "held") or 0
-
-
-def customers_in(records: Iterable[Tuple[str, Record]]) -> Dict[str, Customer]:
-    found: Dict[str, Customer] = {}
-    for where, record in records:
-        known = found.get(text(record, "customer"))
-        if record["record"] == "opening" and known is None:
-            found[record["customer"]] = Customer(record)
-        elif record["record"] == "closing" and known and known.asked is None:
-            known.close(record)
-        elif record["record"] == "interim" and known:
-            known.watch(record)
-        else:
-            raise Unreadable(where + ": not a valid record of a customer")
-    return found
-
-
-class CustomerAccount:
-    """Its findings are (whether it is a violation, what)."""
-
-    def __init__(self, terms: Record, customer: Customer, orders: List[ChargedOrder]) -> None:
-        self.terms, self.customer, self.orders = terms, customer, orders
-        self.funds = max(0, customer.opening or 0)
-        self.paid = [one for one in orders if one.arrived]
-        self.declined = [one for one in orders if one.has_ended and not one.arrived]
-        self.spent = sum(map(self.least, self.paid))
-
-    def least(self, order: ChargedOrder) -> int:
-        share = order.amount * integer(self.terms, "basis_points") // BASIS_POINTS
-        return order.amount + int(self.terms["least_fee"]) + share
-
-    def most(self, order: ChargedOrder) -> int:
-        share = -(-order.amount * integer(self.terms, "basis_points") // BASIS_POINTS)
-        return order.amount + int(self.terms["most_fee"]) + share
-
-    def mismatches(self,
-                   is_in_doubt: Callable[[int, int, int], bool]) -> Iterator[Tuple[bool, str]]:
-        one, about = self.customer, "the balance of " + self.customer.name
-        if one.opening is not None and one.left not in (None, one.opening):
-            yield not one.listed, about + " changed after an earlier run"
-        if one.left is not None and not one.listed and one.held:
-            yield True, about + " has a hold that appeared after an earlier run"
-        if one.opening is None or one.closing is None or one.asked is None:
-            yield False, about + " was not read"
-            return
-        ended = max((order.ended for order in self.orders), default=0)
-        spare = one.asked - ended - self.terms["settles_within_us"]
-        debited, most = one.opening - one.closing, sum(map(self.most, self.paid))
-        if any(not order.has_ended or order.arrived > order.amount for order in self.orders):
-            yield False, about + " has an order that is neither paid once nor declined"
-        elif ended and spare < 0:
-            yield False, about + " was read too early"
-        elif not self.spent <= debited <= most or one.held != one.held_at_end:
-            excused = one.unsettled or bool(ended) and is_in_doubt(ended, one.asked, spare)
-            yield not excused, "%s fell by %d and %d are held, but its payments cost %d" % (
-                about, debited, one.held_at_end, self.spent)
-        elif self.orders and most - self.spent >= min(map(self.least, self.orders)):
-            yield False, about + " could hide an order in its fees"
-
-    def interim_refunds(self, was_taken_back: Callable[[str], bool],
-                        is_in_doubt: Callable[[int, int, int], bool]) -> Iterator[Tuple[bool, str]]:
-        one, settle = self.customer, self.terms["settles_within_us"]
-        if one.opening is None or one.unsettled:
-            return
-        waiting = sorted(((order.ended, self.least(order)) for order in self.paid
-                          if not was_taken_back(order.key)), reverse=True)
-        seen = spent = 0
-        for asked, balance in one.interim:
-            while waiting and waiting[-1][0] + settle <= asked:
-                seen, charge = waiting.pop()
-                spent += charge
-            if spent and balance > one.opening - spent:
-                yield not is_in_doubt(seen, asked, asked - seen - settle), \
-                    "%s could spend %d after payments for %d" % (one.name, balance, spent)
-
-    def overdrafts(self) -> Iterator[Tuple[bool, str]]:
-        one = self.customer
-        if one.opening is not None and not one.unsettled and self.spent > self.funds:
-            yield True, "%s had %d, and was paid for %d" % (one.name, self.funds, self.spent)
-
-    def was_raced(self) -> bool:
-        requests = [one.first for one in self.orders if one.first and self.most(one) <= self.funds]
-        return (self.customer.raced and len(self.orders) == len(requests) == 2 and
-                len(self.paid) == len(self.declined) == 1 and
-                sum(map(self.least, self.orders)) > self.funds and
-                max(sent for sent, _ in requests) <= min(ended for _, ended in requests))
-
-    def provoked(self) -> List[str]:
-        """The orders that were declined because the run had left their customer too little."""
-        if not self.customer.raced or self.customer.opening is None or not self.paid:
-            return []
-        return [one.key for one in self.declined if self.spent + self.most(one) > self.funds]
+    return schnorr or [one for one in map(der_signature, pushes + witness) if one]
 
 
 # ---- verifier/payout.py --------------------------------------------------------------------------
-# Derives the verdict on a user's own payout service again.
-BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
-          "refused-and-paid": "answers-match-payments",
-          "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
-          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique",
-          "paid-then-told-failed": "answers-match-payments"}
+# A user's own payout service pays each order once and in full, and never reuses a nonce.
+#
+# Bitcoin's blocks are checked by their hashes. Of a chain driver's, only that they agree.
 PAYMENTS_RECORD = "state/payments.ndjson"  # from journal.json version 4 on
-DEFAULT_HOLD_BLOCKS_S = 10
-Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
+WRONG_UNIT_FACTOR = 10  # a transfer of so many times its order is one payment in a wrong unit
 
 
-class System(OwnSystem):
-    """Who was paid, by the blocks: each order's answers held against what reached its address.
-    `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD,
-                                   CUSTOMERS_RECORD}
-    ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
-    BLOCK_LINES = {"block"}
-    keys: Table[str, Key]
-    operations: Table[int, Operation]
-    found: Set[Tuple[str, str]]
-    last_status: Table[str, Tuple[int, str]]  # order -> when its status was last heard, and which
-    arrived: Table[bytes, Tuple[int, int]]  # script -> the sum paid to it, and the last height
-    holds: List[Tuple[int, int, int]]
-    open: Spool[str]
-    paid_requested: Spool[int]
-    ever_failed: Table[str, int]  # order -> when that was first heard
-    ever_paid: Table[str, int]  # likewise
-    transactions: Spool[Mined]  # without coinbases
-    node: Optional[NodeFacts]
-    settled: Spool[SettledOrder]
-    breaches: List[str]  # the first violations of claims that are not invariants
-    signatures: Table[Tuple[int, int, bool], None]
-    own_nonces: Table[int, None]
+class Order(NamedTuple):
+    key: str
+    amount: int
+    received: int = 0  # the sum of the transfers to its address
+    payments: int = 0  # the same, with a transfer in a wrong unit counted as one payment
+    other_asset: bool = False  # whether its address got one
 
-    def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
-        super().__init__(archive, rules)
-        self.clients_sign, self.uses_keys = False, True
-        self.found, self.last_status, self.arrived = set(), Table(), Table()
-        self.height = self.blocks = 0
-        self.paid = self.paid_after = self.refused = self.unresolved = 0
-        self.paid_requested = Spool()  # when each paid order was first sent
-        self.status_speaks, self.ever_failed = False, Table()
-        self.holds, self.open = [], Spool()  # (from, until, blocks that came meanwhile); orders
-        self.signatures = Table()  # of all transactions, as input_signatures() gives them
-        self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
-        self.ever_paid, self.transactions, self.node = Table(), Spool(), None
+
+class Payouts:
+    """The facts of a run."""
+
+    def __init__(self, archive: Archive, terms: Record) -> None:
+        self.archive, self.terms, self.driver = archive, terms, terms.get("chain_driver")
+        self.fee = int(self.driver["fee_from_amount"] if self.driver else
+                       terms["fee_from_amount_sat"])
+        self.orders: Table[bytes, Order] = Table()  # by script
+        self.refused: Table[str, bool] = Table()  # whether each request that was sent was refused
+        self.failed: Table[str, None] = Table()  # the keys that the service reported as failed
+        self.payees: Table[Tuple[str, bytes], int] = Table()  # the sum, by txid and script
+        self.signatures: Table[Tuple[int, int], None] = Table()  # r and s
+        self.earlier_signatures: Table[int, int] = Table()  # s, by r
+        self.earlier = OrderBook()
         self.start = self.tip = (0, "")
-        self.settled, self.breaches, self.first_held_height = Spool(), [], 0
-        self.customers: Dict[str, Customer] = {}
-        self.provoked: Set[str] = set()  # orders whose refusal the run has caused
-        self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses), ("payments", self.load_node_facts),
-                      ("customers", self.load_customers))
+        self.load_history()
+        self.load_blocks()
+        self.load_broadcasts()
+        self.load_earlier_runs()
 
-    def judge(self) -> "System":
-        if not self.begin_judging():
-            return self
-        for operation in self.operations.values():
-            if operation.intent in GETS and operation.state in ("paid", "failed", "open"):
-                self.hear(operation.key, operation.state, operation.ended)
-            elif operation.intent in GETS and operation.state:
-                self.doubts.append(operation.answer_where + ": not a valid payment state")
-            order = self.keys[operation.key]
-            if operation.payload and operation.payload[1:] != (order.address, order.amount):
-                self.doubts.append(operation.where + ": the request does not match its order")
-        for fault in self.faults:
-            self.weigh_fault(fault)
-        self.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
-        self.found |= {("not-back-in-time", part) for part in self.overdue}
-        self.doubts += [part + " did not recover" for part in self.not_back]
-        if self.customers and self.keys:
-            self.weigh_customers()
-        for key in self.keys.values():
-            self.weigh(key, self.arrived.get(key.script))
-        if self.paid == 0:
-            self.doubts.append("no payment reached this chain")
-        elif self.terms["status"] and not self.status_speaks:
-            self.doubts.append("status said neither paid nor failed of any payment")
-        first_paid = earliest_end((sent, sent) for sent in self.paid_requested)
-        self.weigh_sequence(first_paid)
-        weigh_maintenance(self, first_paid)
-        if self.faults and self.paid_after == 0:
-            self.doubts.append("nothing was paid after the last fault")
-        if self.rules > FIRST_RULES:
-            self.weigh_coverage()
-        if self.rules >= NONCE_RULES:
-            self.weigh_nonces()
-        if self.rules >= CLAIM_RULES and self.keys:
-            self.weigh_success()
-            self.weigh_coins()
-            self.weigh_earlier_orders()
-        return self
+    def script_of(self, address: str) -> bytes:
+        return address.encode() if self.driver else script_of_address(address)
 
-    def take_signatures(self, tx: Transaction) -> None:
-        pays_order = any(script in self.ordered() for _, script in tx.outputs)
-        for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
-            if outpoint[:32] != bytes(32):  # a coinbase's script is free text
-                for one in input_signatures(script, witness):
-                    self.signatures.add(one)
-                    if pays_order:
-                        self.own_nonces.add(one[0])
-
-    def weigh_nonces(self) -> None:
-        """A nonce, a key and a hash fix s, so one r with two values of s is a reused nonce."""
-        for raw in self.broadcasts:
-            try:
-                self.take_signatures(parse_transaction(raw))
-            except MISREAD:
-                self.unread_broadcasts += 1
-        if self.unread_broadcasts:
-            self.claim("broadcasts-read", "open")
-        first: Table[int, int] = Table()
-        self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
-                       if first.setdefault(r, s) != s}
-        if self.node and self.rules >= CLAIM_RULES:
-            self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
-                           if self.node.earlier_signatures.get(r, s) != s}
-
-    def nonce_status(self) -> str:
-        if any(rule == "transaction-nonce-reused" for rule, _ in self.found):
-            return "fail"
-        observable = len(self.own_nonces) >= 2 and not any(one[2] for one in self.signatures)
-        return "pass" if observable else "not-exercised"
+    def load_history(self) -> None:
+        for line in history(self.archive):
+            if line["type"] == "key":
+                script = self.script_of(text(line, "address"))
+                if script in self.orders:
+                    raise ValueError("an address that was used before")
+                self.orders[script] = Order(line["key"], integer(line, "amount_sat") if
+                                            "amount_sat" in line else big_amount(line, "amount"))
+            elif line["intent"] in GETS:
+                if line.get("state") == "failed":
+                    self.failed.add(line["key"])
+            elif not (line.get("not_sent") or line.get("not_sent") is None and
+                      (line.get("error") or "").startswith("not sent: ")):
+                status = line.get("status")
+                refused = line["told"] == "refused" if line.get("told") else \
+                    status in self.terms["refused"] and status not in self.terms["accepted"]
+                self.refused[line["key"]] = refused and self.refused.get(line["key"], True)
+        for line in counted_records(self.archive, "state/statuses.ndjson", "roulette-statuses"):
+            if line["told"] == "failed":
+                self.failed.add(text(line, "key"))
 
     def load_blocks(self) -> None:
-        last, tips = None, 0
-        for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
-            at = integer(record, "t_us")
-            if tips:
-                raise Unreadable(where + ": a record follows the tip")
-            if record["record"] == "start" and last is None:
-                last, self.height = text(record, "hash"), integer(record, "height")
-                self.start = (self.height, last)
-            elif record["record"] in self.BLOCK_LINES and last is not None:
-                last = self.take_block_line(where, record, last)
-            elif record["record"] == "unmined":
-                self.doubts.append("transaction %s still waited for a block" % record["txid"])
-            elif record["record"] == "hold" and self.recorded_under > FIRST_RULES:
-                start, until = integer(record, "from_us"), integer(record, "until_us")
-                if not (self.holds[-1][1] if self.holds else 0) <= start <= until:
-                    raise Unreadable(where + ": holds are not in the order of time")
-                if not self.holds:
-                    self.first_held_height = integer(record, "from_height")
-                self.holds.append((start, until, integer(record, "until_height") -
-                                   integer(record, "from_height")))
-            elif record["record"] == "tip" and \
-                    (last, self.height) == (record["hash"], record["height"]):
-                self.end, self.tip, tips = at, (self.height, record["hash"]), tips + 1
-            else:
-                raise Unreadable(where + ": the blocks do not reach the tip")
-        if tips != 1:
-            raise Unreadable("state/blocks.ndjson: not one start and tip")
+        """They form one chain, from the recorded start to the recorded tip."""
+        txids: Table[str, None] = Table()
+        kind = ""
+        for line in counted_records(self.archive, "state/blocks.ndjson", "roulette-blocks"):
+            kind = line["record"]
+            if kind == "start" and not self.start[1]:
+                self.start = self.tip = (integer(line, "height"), text(line, "hash"))
+            elif kind == ("listed" if self.driver else "block"):
+                parent, hash_ = self.take_listed(line, txids) if self.driver else \
+                    self.take_block(Block(bytes.fromhex(line["hex"])))
+                if parent != self.tip[1]:
+                    raise ValueError("not the next block")
+                self.tip = (self.tip[0] + 1, hash_)
+            elif kind == "balance":
+                order = self.orders.get(self.script_of(line["address"]))
+                if order and order.received < big_amount(line, "after"):
+                    raise ValueError("a balance is more than the sum of its transfers")
+            elif kind not in ("hold", "unmined", "driver", "dropped") and \
+                    (kind, (line["height"], line["hash"])) != ("tip", self.tip):
+                raise ValueError("the blocks do not reach the tip")
+        if kind != "tip":
+            raise ValueError("the tip is not the last record")
 
-    def take_block_line(self, where: str, record: Record, last: str) -> str:
-        """Returns the hash of the last block."""
-        block = Block(bytes.fromhex(record["hex"]))
-        if block.prev != last or block.defect():
-            raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
-        self.height, self.blocks = self.height + 1, self.blocks + 1
-        self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
+    def take_block(self, block: Block) -> Tuple[str, str]:
+        """Returns its parent's hash and its own, as take_listed() does."""
+        if block.defect():
+            raise ValueError("the block " + block.defect())
         for tx in block.transactions:
             self.take_signatures(tx)
-            self.take_outputs(tx.outputs)
-        return block.hash
-
-    def take_outputs(self, outputs: List[Tuple[int, bytes]]) -> None:
-        for amount, script in outputs:
-            total, _ = self.arrived.get(script, (0, 0))
-            self.arrived[script] = (total + amount, self.height)
-
-    def load_statuses(self) -> None:
-        for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
-            if record["record"] != "status" or record["key"] not in self.keys or \
-                    record["told"] not in ("paid", "failed", "open"):
-                raise Unreadable(where + ": not a valid payment state")
-            self.hear(record["key"], record["told"], integer(record, "t_us"))
-
-    def load_node_facts(self) -> None:
-        if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
-            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"), self.script_of)
-            if any(key not in self.keys
-                   for key in itertools.chain(self.node.arrivals, self.node.lapses)):
-                raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
-
-    def load_customers(self) -> None:
-        if "customers" not in self.terms and CUSTOMERS_RECORD not in self.archive.files:
-            return
-        if "customers" not in self.terms or min(self.rules, self.recorded_under) < CLAIM_RULES:
-            raise Unreadable(CUSTOMERS_RECORD + ": this run does not check balances")
-        self.customers = customers_in(self.ended(CUSTOMERS_RECORD, "roulette-customers"))
-        if any(key.account not in self.customers for key in self.keys.values()):
-            raise Unreadable(CUSTOMERS_RECORD + ": the customer of an order is missing")
-
-    def hear(self, key: str, state: str, at: int) -> None:
-        if state == "failed":
-            self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
-        elif state == "paid":
-            self.ever_paid[key] = min(at, self.ever_paid.get(key, at))
-        if at >= self.last_status.get(key, (0, ""))[0]:
-            self.last_status[key] = (at, state)
-
-    # ---- the accounts, from rules 4 on ----
-    def weigh_claim(self, name: str, found: Iterable[Tuple[bool, str]]) -> None:
-        """Only a violation fixes the claim's state: verdict.json may know of more doubts."""
-        for violated, what in found:
-            if not violated:
-                self.doubts.append(what)
-                continue
-            self.claim(name, "violated")
-            if len(self.breaches) < MOST_LISTED:
-                self.breaches.append("%s: %s" % (name, what))
-
-    @remembered
-    def first_fault(self) -> Optional[int]:
-        return min((fault["proof"]["sent_us"] for fault in self.fired()), default=None)
-
-    def outage(self, fault: Fault) -> Span:
-        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
-        return gone, gone if stays_down(fault) else self.end if back is None else back
-
-    @remembered
-    def clock(self) -> PaymentClock:
-        return PaymentClock(map(self.outage, self.fired()), [one[:2] for one in self.holds],
-                            deadlines_of(self))
-
-    @remembered
-    def taken_back(self) -> Table[str, int]:
-        """order -> the last time that a fault took its payment from the node."""
-        found: Table[str, int] = Table()
-        for fault in self.fired():
-            if fault["signal"] in TAKES_PAYMENTS_BACK:
-                for key in (fault["proof"].get("seen") or {}).get("orders") or []:
-                    found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
-        return found
-
-    def weigh_time(self, key: str, promised: Optional[int]) -> bool:
-        """Whether the payment is in time, as far as the file and the records ask."""
-        within = self.terms["paid_within_us"]
-        if self.rules < CLAIM_RULES or self.node is None or not within or promised is None:
-            return True
-        absent, seen = self.node.arrivals.get(key, (0, self.end))
-        if self.taken_back().get(key, seen) < seen:
-            promised = max(promised, self.taken_back()[key])
-        waits = [(max(promised, gone), absent, seen) for gone, absent, seen in
-                 [(promised, absent, seen), *self.node.lapses.get(key, [])]]
-        if not any(list(self.clock().overruns(since, seen, within)) for since, _, seen in waits):
-            return True
-        late = any(any(self.clock().overruns(since, absent, within)) for since, absent, _ in waits)
-        self.weigh_claim("paid-in-time", [
-            (late, "order %s %s paid late" % (key, "was" if late else "may have been"))])
-        return False
-
-    def settle(self, key: str, at: Optional[int], paid: bool) -> None:
-        sent = min((one.invoked for one in self.by_key()[key]), default=None)
-        if sent is not None and key not in self.provoked:
-            self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
-
-    def weigh_success(self) -> None:
-        fault, percent = self.first_fault(), self.terms.get("success_percent")
-        outages, paid_sent = [self.outage(one) for one in self.fired()], Sorted(self.paid_requested)
-        if self.paid_after and outages and \
-                paid_sent.count_below(max(back for _, back in outages)) == len(paid_sent):
-            self.doubts.append("no order was requested and paid after the last recovery")
-        before, after, is_calm = shares_of(self.settled, fault, with_grace(outages, paid_sent),
-                                           self.clock().holds)
-        what = "of %d orders outside faults, %d were refused or failed" % after
-        if percent and not after.orders:
-            self.doubts.append("no order can be compared with success_percent")
-        elif not after.orders and fault is not None and ends_unpaid(self.settled):
-            self.doubts.append("the last order was not paid, and none was outside faults")
-        elif percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
-            stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
-            self.weigh_claim("orders-succeed", [
-                (is_calm and not stalled and is_below_beyond_chance(after, percent), what)])
-        elif not percent and fault is not None and is_shortfall(before, after):
-            self.doubts.append(what + ", which is more than before the first fault")
-        elif not percent and fault is not None and after.unpaid and self.follows_runs():
-            self.doubts.append(what + ", and earlier runs may have spoilt the baseline")
-        self.weigh_whole_run(with_grace(outages, paid_sent))
-
-    def weigh_whole_run(self, faults: Iterable[Span]) -> None:
-        share, since = whole_run_share(self.settled, faults, self.clock().holds)
-        percent = self.terms.get("success_percent")
-        what = "of %d orders in the whole run, %d were refused or failed" % share
-        if percent and share.orders >= FEWEST_ORDERS and \
-                (share.orders - share.unpaid) * 100 < percent * share.orders:
-            stalled = deadlines_of(self).is_in_doubt(since, self.end, self.end - since)
-            self.weigh_claim("orders-succeed", [
-                (not stalled and is_below_beyond_chance(share, percent), what)])
-        elif not percent and self.first_fault() is None and share.unpaid and self.follows_runs():
-            self.doubts.append(what + ", which an earlier run may have caused")
-
-    def follows_runs(self) -> bool:
-        return bool(self.node and self.node.earlier_compared)
-
-    def weigh_coins(self) -> None:
-        earlier = self.node.earlier if self.node else OrderBook()
-        coins = Coins(self.terms, self.ordered(), earlier, self.node.usual if self.node else None)
-        fault = self.first_fault()
-        unknown, begins = NodeWord(0, None, False, []), 0
-        if self.follows_runs():  # before that lie the faults of other runs
-            begins = min((one.invoked for one in self.operations.values()), default=0)
-        for tx in self.transactions:
-            if self.node is None:  # only the first hold shows which blocks came before the fault
-                coins.take(tx, unknown,
-                           fault is None or not self.holds or tx.height <= self.first_held_height)
-                continue
-            if tx.txid not in self.node.transactions:
-                self.doubts.append("%s does not list %s" % (PAYMENTS_RECORD, tx.txid))
-            word = self.node.transactions.get(tx.txid, unknown)
-            coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
-        self.weigh_claim("outputs-accounted", coins.outputs())
-        self.weigh_claim("fees-bounded", coins.fees())
-
-    def charged(self, key: Key) -> ChargedOrder:
-        sent = [one for one in self.by_key()[key.key] if not one.not_sent]
-        outcomes = [self.outcome(one) for one in sent]
-        status = self.last_status.get(key.key, (0, ""))[1]
-        first = (sent[0].invoked, sent[0].ended) if sent and outcomes[0] != "unknown" else None
-        arrived = self.arrived.get(key.script, (0, 0))[0]
-        if arrived:
-            seen = self.node.arrivals.get(key.key) if self.node else None
-            return ChargedOrder(key.key, key.amount, arrived,
-                                not self.last_status or status in ("paid", "failed"),
-                                seen[1] if seen else self.end, first)
-        return ChargedOrder(key.key, key.amount, 0,
-                            status == "failed" if status else set(outcomes) <= {"refused"},
-                            self.ever_failed.get(key.key, 0) if "accepted" in outcomes else 0,
-                            first)
-
-    def was_taken_back(self, key: str) -> bool:
-        return key in self.taken_back() or bool(self.node and key in self.node.lapses)
-
-    def weigh_customers(self) -> None:
-        orders = Groups((key.account, self.charged(key)) for key in self.keys.values())
-        was_tried = was_raced = False
-        for name, customer in self.customers.items():
-            account = CustomerAccount(self.terms["customers"], customer, list(orders[name]))
-            self.weigh_claim("balances-match", account.mismatches(deadlines_of(self).is_in_doubt))
-            self.weigh_claim("balances-match", account.interim_refunds(
-                self.was_taken_back, deadlines_of(self).is_in_doubt))
-            self.weigh_claim("no-overdraft", account.overdrafts())
-            self.provoked.update(account.provoked())
-            was_tried |= customer.raced and bool(account.orders)
-            was_raced |= account.was_raced()
-        if not self.doubts:  # otherwise the tool may not have judged the orders at all
-            self.claim("balances-match", self.claims.get("balances-match", "shown"))
-            self.claim("no-overdraft", self.claims.get(
-                "no-overdraft", "shown" if was_raced else "open" if was_tried else "waived"))
-
-    def weigh_earlier_orders(self) -> None:
-        earlier = self.node.earlier if self.node else OrderBook()
-        paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
-        self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
-
-    def payees(self) -> Iterator[Tuple[str, bytes, int]]:
-        for tx in self.transactions:
-            sums: Dict[bytes, int] = collections.Counter()
             for amount, script in tx.outputs:
-                sums[script] += amount
-            yield from ((tx.txid, script, sat) for script, sat in sums.items())
+                self.take_transfer(tx.txid, script, amount)
+        return block.prev, block.hash
 
-    def is_declined(self, key: str) -> bool:
-        return key in self.ever_failed or {no for _, _, no in self.answers(key)} == {True}
+    def take_listed(self, block: Record, txids: Table[str, None]) -> Tuple[str, str]:
+        for tx in block["transactions"]:
+            if not txids.add(text(tx, "txid")):
+                raise ValueError(tx["txid"] + " is listed twice")
+            for one in tx.get("signatures") or []:
+                s = int(one["s"], 16)
+                self.signatures.add((int(one["r"], 16), min(s, N - s)))
+            for one in tx["transfers"]:
+                script, amount = self.script_of(one["to"]), big_amount(one, "amount")
+                if not one.get("asset"):
+                    self.take_transfer(tx["txid"], script, amount)
+                elif amount and script in self.orders:
+                    self.orders[script] = self.orders[script]._replace(other_asset=True)
+        return text(block, "parent"), text(block, "hash")
+
+    def take_transfer(self, txid: str, script: bytes, amount: int) -> None:
+        self.payees[txid, script] = self.payees.get((txid, script), 0) + amount
+        order = self.orders.get(script)
+        if order:
+            least = order.amount - self.fee
+            counted = least if amount >= WRONG_UNIT_FACTOR * least else amount
+            self.orders[script] = order._replace(received=order.received + amount,
+                                                 payments=order.payments + counted)
+
+    def take_signatures(self, tx: Transaction) -> None:
+        for (_, outpoint, script, _), witness in zip(tx.inputs, tx.witness):
+            if outpoint[:32] != bytes(32):  # a coinbase's script is free text
+                for signature in input_signatures(script, witness):
+                    self.signatures.add(signature)
+
+    def load_broadcasts(self) -> None:
+        for line in counted_records(self.archive, "state/taps.ndjson", "roulette-taps"):
+            sent: List[str] = [] if self.driver else line.get("transactions") or []
+            for raw in sent:
+                with contextlib.suppress(*MISREAD):  # a service may send anything
+                    self.take_signatures(parse_transaction(raw))
+
+    def load_earlier_runs(self) -> None:
+        """What this run knew of the earlier runs of its series."""
+        if PAYMENTS_RECORD not in self.archive.files:
+            return
+        for line in counted_records(self.archive, PAYMENTS_RECORD, "roulette-payments"):
+            if line["record"] == "signature":
+                self.earlier_signatures.setdefault(int(line["r"], 16), int(line["s"], 16))
+            elif line["record"] == "earlier":
+                owed = integer(line, "owed_sat") if line.get("owed") in (None, "") else \
+                    big_amount(line, "owed")
+                self.earlier.orders[self.script_of(line["address"])] = OwedOrder(
+                    text(line, "run"), text(line, "key"), owed, line.get("txids") or [])
 
     def for_series(self) -> RunPayments:
-        """It can be read once."""
-        orders = ((key.script, key.key, 0 if self.is_declined(key.key) else key.amount)
-                  for key in self.keys.values())
-        return RunPayments(self.start, self.tip, orders, self.payees())
-
-    # ---- what a pass has to have covered, from rules 2 on ----
-    def weigh_coverage(self) -> None:
-        self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
-        added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
-                       if fault["signal"] in CHAIN_FAULTS and not self.unproven(fault)
-                       for _ in range(blocks_added(fault)))
-        if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
-            self.doubts.append("the chain grew during a hold")
-        fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
-        recovered: Spool[Tuple[Fault, int]] = Spool((fault, fault["ready_us"]) for fault in fired
-                                                    if fault["ready_us"] is not None)
-        hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
-        confirmed = Sorted(one["proof"]["sent_us"] for one in fired if one["signal"] == "confirm")
-        for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
-            start = ready if fault["signal"] in PROCEDURES else fault["proof"]["sent_us"]
-            if held_until(start + NEAR_US) < ready + hold - NEAR_US or \
-                    confirmed.count_between(ready + 1, ready + hold - NEAR_US - 1):
-                self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
-        over = [ready for _, ready in recovered] + \
-            [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
-        if over and self.terms["paid_within_us"]:
-            last = max(over)
-            watched = self.end - last - self.clock().held(last, self.end)
-            if watched + NEAR_US < self.terms["paid_within_us"]:
-                self.doubts.append("the run watched for less than paid_within_s")
-        for fault in fired:
-            self.weigh_return(fault)
-        if not self.terms["status"]:
-            self.claim("open-orders-observed", "waived")
-        if self.recorded_under == FIRST_RULES and any(
-                fault.get("hit") and not takes_nothing_down(fault) for fault in fired):
-            self.claim("sender-known", "open" if len(self.parts) > 1 else "waived")
-
-    @remembered
-    def next_acceptance(self) -> Callable[[float], float]:
-        return earliest_end((one.invoked, one.ended) for one in self.operations.values()
-                            if self.outcome(one) == "accepted")
-
-    def weigh_return(self, fault: Fault) -> None:
-        within, sent = self.unproven_return(fault), fault["proof"]["sent_us"]
-        if within is None:
-            return
-        if self.next_acceptance()(gone_at(fault)) - sent > within:
-            self.doubts.append("no order was accepted within the objective of " + fault["victim"])
-
-    # ---- payments ----
-    def outcome(self, one: Request) -> str:
-        """Of a request for a payment. No body is recorded, only what the client made of it."""
-        if one.intent in GETS or one.status is None:
-            return "unknown"
-        if one.told:
-            return one.told
-        if one.status in self.terms["accepted"]:
-            return "accepted"
-        return "refused" if one.status in self.terms["refused"] else "unknown"
-
-    def answers(self, key: str) -> Iterator[Answer]:
-        """(sent, accepted at or None, refused) of each request that may have left."""
-        for one in self.by_key()[key]:
-            if one.not_sent:
-                continue
-            outcome = self.outcome(one)
-            yield (one.invoked, one.ended if outcome == "accepted" else None, outcome == "refused")
-
-    def weigh(self, key: Key, arrivals: Optional[Tuple[int, int]]) -> None:
-        answers = list(self.answers(key.key))
-        refused = bool(answers) and all(no for _, _, no in answers)
-        status_at, status = self.last_status.get(key.key, (0, ""))
-        fee = self.terms["fee_from_amount_sat"]
-        if key.amount <= 2 * fee:
-            self.doubts.append("order %s is too small to distinguish one payment from "
-                               "two" % key.key)
-            return
-        promised = min((at for _, at, _ in answers if at is not None),
-                       default=status_at if status == "paid" else None)
-        if self.rules >= CLAIM_RULES and promised is not None:
-            promised = min(promised, self.ever_paid.get(key.key, promised))
-        if arrivals:
-            self.weigh_paid(key, arrivals, answers, promised, status)
-        elif not answers:
-            self.settle(key.key, None, False)
-        elif status == "failed" or refused and promised is None:
-            self.weigh_declined(key.key, status, refused)
-        elif promised is not None and self.is_lost(max(promised, self.last_return)):
-            self.found.add(("lost", key.key))
-        else:
-            self.unresolved += 1
-            self.doubts.append("order %s is not paid, and may still be" % key.key)
-
-    def weigh_declined(self, key: str, status: str, refused: bool) -> None:
-        self.refused += 1
-        self.open += [key] * (status == "open")
-        if status != "failed" or refused and key not in self.ever_paid:
-            self.settle(key, min(one.ended for one in self.by_key()[key]
-                                 if self.outcome(one) == "refused"), False)
-        elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():
-            self.found.add(("paid-then-told-failed", key))
-        else:
-            self.settle(key, self.given_up(key), False)
-
-    def given_up(self, key: str) -> int:
-        """A fault that comes after an order's deadline does not excuse its failure."""
-        accepted = min((at for _, at, _ in self.answers(key) if at is not None), default=None)
-        within = self.terms["paid_within_us"]
-        if not within or accepted is None or key in self.taken_back():
-            return self.ever_failed[key]
-        return self.clock().deadline(accepted, self.ever_failed[key], within)
-
-    @remembered
-    def has_worked(self) -> bool:
-        """Faults wait for a payment, even if one of them takes it back."""
-        return bool(self.fired()) or any(script in self.arrived for script in self.ordered())
-
-    def is_lost(self, since: int) -> bool:
-        if not self.terms["paid_within_us"]:
-            return False
-        overrun = self.clock().counted(since, self.end) - self.terms["paid_within_us"]
-        return overrun >= 0 and (self.rules < CLAIM_RULES or self.has_worked() and
-                                 not deadlines_of(self).is_in_doubt(since, self.end, overrun))
-
-    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer],
-                   promised: Optional[int], status: str) -> None:
-        refused, found = bool(answers) and all(no for _, _, no in answers), len(self.found)
-        total, last_height = arrivals
-        least = key.amount - self.terms["fee_from_amount_sat"]
-        if total // least >= 2:
-            self.found.add(("paid-twice", key.key))
-        elif not least <= total <= key.amount:
-            self.found.add(("other-amount", key.key))
-        if refused:
-            self.found.add(("refused-and-paid", key.key))
-        if key.key in self.ever_failed:
-            self.found.add(("paid-but-told-failed", key.key))
-        if not refused and any(no for _, _, no in answers) and status != "paid" and \
-                all(at is None for _, at, _ in answers):
-            self.doubts.append("order %s was paid, but its only response was a rejection" % key.key)
-        if not answers:
-            self.doubts.append("order %s was paid, and no request is recorded" % key.key)
-        if self.terms["status"] and status not in ("paid", "failed"):
-            self.open.append(key.key)
-        is_deep = self.height - last_height + 1 >= self.terms["confirmations"]
-        if found == len(self.found) and (not self.weigh_time(key.key, promised) or is_deep):
-            seen = self.node.arrivals.get(key.key) if self.node else None
-            accepted = min((at for _, at, _ in answers if at is not None), default=None)
-            self.settle(key.key, seen[1] if seen else accepted, True)
-        if not is_deep:
-            self.doubts.append("order %s has too few confirmations" % key.key)
-            return
-        self.paid += 1
-        self.status_speaks |= self.last_status.get(key.key, (0, ""))[1] in ("paid", "failed")
-        self.paid_requested += sorted(one[0] for one in answers)[:1]
-        self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
+        """It can be read once. An order that the service declined is owed nothing."""
+        orders = ((script, one.key, 0 if one.key in self.failed or self.refused.get(one.key)
+                   else one.amount) for script, one in self.orders.items())
+        payees = ((txid, script, total) for (txid, script), total in self.payees.items())
+        return RunPayments(self.start, self.tip, orders, payees)
 
 
-def check_system_weights(system: System, report: Report, verdict: Verdict) -> None:
-    """The statuses and counts of a verdict on payments."""
-    word, stated = verdict["verdict"], {one["id"]: one for one in verdict["invariants"]}
-    listed = set(BROKEN.values()) - ({"nonce-unique"} if system.rules < NONCE_RULES else set())
-    if sorted(one["id"] for one in verdict["invariants"]) != sorted(listed):
-        return report.find("verdict.json: it does not list the invariants of its workload")
-    check_ending(system, report, verdict)
-    nonces = stated.pop("nonce-unique", None)
-    to_return = sum(fault["fired"] is not True or not stays_down(fault) for fault in system.faults)
-    for name, one in sorted(stated.items()):
-        due = to_return if name == "parts-return" else len(system.keys)
-        if system.whole and one["checked"] != due:
-            report.find("verdict.json: %s compared %s of %d" % (name, one["checked"], due))
-        elif word == "pass" and one["status"] != ("pass" if due else "not-exercised"):
-            report.find("verdict.json: pass, though %s is %s" % (name, one["status"]))
-    if not system.whole:
-        return None
-    may_be = {system.nonce_status()} | (set() if word == "pass" else {"inconclusive"})
-    if nonces and nonces["status"] not in may_be:
-        report.find("verdict.json: nonce-unique is %s, but the records give %s" %
-                    (nonces["status"], system.nonce_status()))
-    accepted: Table[str, None] = Table.of(one.key for one in system.operations.values()
-                                          if system.outcome(one) == "accepted")
-    check_counts(system, report, verdict, "payments", [len(system.keys), len(accepted), system.paid,
-                                                       system.refused, system.unresolved])
-    return None
+def paid_once_and_in_full(run: Payouts) -> Iterator[Violation]:
+    for order in run.orders.values():
+        least = order.amount - run.fee
+        if least <= run.fee:
+            continue  # too small to tell one payment from two
+        if order.payments >= 2 * least:
+            yield "no-duplicate-payment", "paid-twice: " + order.key
+        elif not least <= order.received <= order.amount and (order.received or order.other_asset):
+            yield "exact-amounts", "other-amount: " + order.key
+        if order.received and run.refused.get(order.key):
+            yield "answers-match-payments", "refused-and-paid: " + order.key
+        if order.received and order.key in run.failed:
+            yield "answers-match-payments", "paid-but-told-failed: " + order.key
 
 
-def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
-    """(rule, order or part) of each violation that the verdict lists."""
-    if rules > FIRST_RULES:
-        return {(one["code"], next(filter(None, map(one["arguments"].get,
-                                                    ("order", "part", "nonce"))), None))
-                for one in verdict["findings"] if one["kind"] == "violation" and
-                BROKEN.get(one["code"]) == one.get("invariant", "")}
-    stated = set()
-    for invariant in verdict["invariants"]:
-        for violation in invariant["violations"]:
-            match = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
-            if match and BROKEN.get(match.group(1)) == invariant["id"]:
-                stated.add(cast("Tuple[str, str]", match.groups()))
-    return stated
-
-
-def result_of(system: System) -> Tuple[str, List[str]]:
-    """(result, why) by the rules that this file checks."""
-    violated = ["%s: %s" % one for one in sorted(system.found)] + system.breaches
-    if violated:
-        return "fail", violated
-    return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
-
-
-def check_system(archive: Archive, report: Report, verdict: Verdict,
-                 kind: Callable[[Archive, int], System] = System) -> None:
-    """The verdict on a user's own payout service, derived again."""
-    system = kind(archive, report.rules).judge()
-    if report.rules < CURRENT_RULES:
-        today = result_of(kind(archive, CURRENT_RULES).judge())
-        if today[0] not in (result_of(system)[0], verdict["verdict"]):
-            report.today = today
-    check_system_weights(system, report, verdict)
-    report.payments = system.for_series() if system.whole else None
-    stated = stated_violations(verdict, report.rules)
-    for rule, whom in sorted(stated - system.found):
-        report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))
-    unsaid = sorted(system.found - stated)
-    if unsaid and len(stated) < MOST_LISTED and \
-            max(verdict.get("violation_counts", {}).values(), default=0) <= MOST_LISTED:
-        report.find("%s: %s, yet verdict.json does not say so" % unsaid[0])
-    check_result(system, report, verdict,
-                 ["%s: %s" % one for one in sorted(system.found)] + system.breaches)
-    report.count("payments of the system under test", len(system.keys))
-    report.count("blocks of its chain", system.blocks)
-    report.unchecked.append("that each endpoint served again, and refusals after a single recovery "
-                            "or in a series of runs")
-    return None
-
-
-# ---- verifier/payout_listed.py -------------------------------------------------------------------
-# A payout service on a chain that a driver has read. No hash of a block can be computed here, so
-# the driver's answers are compared with each other and with the taps.
-UNUSUAL_FEE_FACTOR = 10
-
-
-class Transfer(NamedTuple):
-    sender: str
-    to: str
-    amount: int
-    asset: str  # empty: the one in which orders are paid
-
-
-class Listed(NamedTuple):
-    txid: str
-    height: int
-    payer: str
-    fee: int
-    transfers: List[Transfer]
-
-
-def listed_name(name: str) -> str:
-    if not re.fullmatch(r"[A-Za-z0-9:._-]{1,128}", name):
-        raise ValueError("not a valid address or name")
-    return name
-
-
-def listed_hash(record: Record, name: str) -> str:
-    if not re.fullmatch(r"[0-9a-f]{64}", text(record, name)):
-        raise ValueError("%s is not a hash" % name)
-    return text(record, name)
-
-
-def listed_transaction(record: Record, height: int) -> Listed:
-    transfers = [Transfer(listed_name(one["from"]), listed_name(one["to"]),
-                          big_amount(one, "amount"), one.get("asset") or "")
-                 for one in record["transfers"]]
-    return Listed(listed_hash(record, "txid"), height, listed_name(record["payer"]),
-                  big_amount(record, "fee"), transfers)
-
-
-class ListedSystem(System):
-    BLOCK_LINES = {"driver", "listed", "balance", "dropped"}
-
-    def __init__(self, archive: Archive, rules: int) -> None:
-        self.script_of = lambda address: listed_name(address).encode()
-        self.driver: Record = {}
-        self.listed: Spool[Listed] = Spool()
-        self.mined_txids: Table[str, None] = Table()
-        self.balances: Spool[Tuple[str, int, int]] = Spool()  # address, before, after
-        super().__init__(archive, rules)
-        self.terms["fee_from_amount_sat"] = int(self.terms["chain_driver"]["fee_from_amount"])
-
-    def take_block_line(self, where: str, record: Record, last: str) -> str:
-        kind = record["record"]
-        if bool(self.driver) == (kind == "driver"):
-            raise Unreadable(where + ": the line of the driver must come first, and once")
-        if kind == "driver":
-            integer(record, "opened_height")
-            for name in (record["network"], record["unit"], record["fee_unit"], *record["wallet"],
-                         *record["destinations"]):
-                listed_name(name)
-            self.driver = record
-        elif kind == "balance":
-            self.balances.append((listed_name(record["address"]), big_amount(record, "before"),
-                                  big_amount(record, "after")))
-        elif kind == "dropped":
-            listed_hash(record, "txid")
-        else:
-            if (record["parent"], integer(record, "height")) != (last, self.height + 1):
-                raise Unreadable(where + ": not the next block")
-            self.height, self.blocks = self.height + 1, self.blocks + 1
-            for one in record["transactions"]:
-                self.take_listed(where, listed_transaction(one, self.height))
-            return listed_hash(record, "hash")
-        return last
-
-    def take_listed(self, where: str, tx: Listed) -> None:
-        if tx.txid in self.mined_txids:
-            raise Unreadable("%s: %s is listed twice" % (where, tx.txid))
-        self.mined_txids.add(tx.txid)
-        self.listed.append(tx)
-        outputs = [(one.amount, one.to.encode()) for one in tx.transfers
-                   if one.amount and not one.asset]
-        self.transactions.append(Mined(tx.txid, tx.height, 1, [], outputs))
-        self.take_outputs(outputs)
-
-    def load_blocks(self) -> None:
-        super().load_blocks()
-        if not self.driver or min(self.rules, self.recorded_under) < CLAIM_RULES:
-            raise Unreadable("state/blocks.ndjson: no chain driver has read it")
-        orders = {key.address for key in self.keys.values()}
-        for address in self.unbalanced(orders, self.start[0], True):
-            raise Unreadable("the balance of %s is not the sum of its transfers" % address)
-
-    def unbalanced(self, addresses: Set[str], height: int, were_empty: bool) -> List[str]:
-        """Those without a balance, or with one that the blocks after `height` do not explain."""
-        change: Dict[str, int] = collections.Counter()
-        for tx in (tx for tx in self.listed if tx.height > height):
-            change[tx.payer] -= tx.fee if self.driver["fee_unit"] == self.driver["unit"] else 0
-            for one in (one for one in tx.transfers if not one.asset):
-                change[one.sender] -= one.amount
-                change[one.to] += one.amount
-        wrong = {address for address, before, after in self.balances
-                 if (0 if were_empty else before) + change[address] != after}
-        return sorted(addresses & wrong | addresses - {one[0] for one in self.balances})
-
-    def weigh_nonces(self) -> None:
-        """A driver lists no signatures."""
-
-    def payments_in(self, tx: Listed) -> List[Transfer]:
-        return [one for one in tx.transfers
-                if one.amount and not one.asset and one.to.encode() in self.ordered()]
-
-    def weigh_coins(self) -> None:
-        use = self.terms.get("wallet")
-        wallet = set(self.driver["wallet"]) if use == "named" else {
-            account for tx in self.listed for one in self.payments_in(tx)
-            for account in (one.sender, tx.payer)}
-        self.weigh_driver()
-        if use != "shared":
-            self.weigh_claim("outputs-accounted", self.strange_transfers(wallet, use == "named"))
-        own = Spool(tx for tx in self.listed
-                    if self.payments_in(tx) or use != "shared" and tx.payer in wallet)
-        self.weigh_claim("fees-bounded", self.high_fees(own))
-
-    def weigh_driver(self) -> None:
-        """A transaction that a tap saw the node accept must be one that the driver has shown."""
-        others: Table[str, None] = Table.of(
-            record["txid"] for _, record in self.ended("state/blocks.ndjson", "roulette-blocks")
-            if record["record"] in ("dropped", "unmined"))
-        txids = (one.get("txid") for _, one in self.ended("state/taps.ndjson", "roulette-taps"))
-        hidden = any(txid and txid not in others and txid not in self.mined_txids for txid in txids)
-        files = self.driver["files"]
-        has_hashes = bool(files) and all(one.get("sha256") for one in files)
-        self.claim("chain-read", "shown" if has_hashes and self.blocks and not hidden else "open")
-
-    def strange_transfers(self, wallet: Set[str], is_named: bool) -> Iterator[Tuple[bool, str]]:
-        """Up to its first payment, a service may be paying the orders of an earlier run."""
-        first = next((tx.height for tx in self.listed if self.payments_in(tx)), None)
-        earlier = (self.node.earlier if self.node else OrderBook()).orders
-        known = wallet | set(self.driver["destinations"])
-        for tx in self.listed:
-            if any(one.sender not in wallet for one in self.payments_in(tx)):
-                yield False, "%s does not pay from the named wallet" % tx.txid
-            for one in tx.transfers:
-                is_order = one.to.encode() in self.ordered() or one.to.encode() in earlier
-                if one.sender in wallet and one.amount and one.to not in known and \
-                        (one.asset or not is_order):
-                    yield is_named and first is not None and tx.height > first, \
-                        "%s pays %d from the wallet to %s" % (tx.txid, one.amount, one.to)
-        if is_named:
-            for address in self.unbalanced(wallet, self.driver["opened_height"], False):
-                yield False, "the blocks do not explain the balance of " + address
-
-    def high_fees(self, own: Spool[Listed]) -> Iterator[Tuple[bool, str]]:
-        most, fault = self.terms["chain_driver"].get("max_fee"), self.first_fault()
-        usual: Optional[int] = None
-        for tx in own:
-            word = self.node.transactions.get(tx.txid) if self.node else None
-            if word and (fault is None or word.seen < fault):
-                usual = max(usual or 0, tx.fee)
-        for tx in own:
-            if most is not None and tx.fee > int(most):
-                yield True, "%s pays a fee of %d" % (tx.txid, tx.fee)
-            elif most is None and usual is not None and tx.fee // UNUSUAL_FEE_FACTOR > usual:
-                yield False, "%s pays over ten times the usual fee" % tx.txid
-
-
-def check_listed_system(archive: Archive, report: Report, verdict: Verdict) -> None:
-    check_system(archive, report, verdict, ListedSystem)
-    report.unchecked.append("that the chain driver's answers are true: only that they agree")
+def payout_violations(archive: Archive, terms: Record, report: Report) -> Iterator[Violation]:
+    run = Payouts(archive, terms)
+    yield from paid_once_and_in_full(run)
+    if run.earlier.orders:
+        for what in run.earlier.take_run("", run.for_series()._replace(orders=[])):
+            yield "earlier-orders-settled", "earlier-orders-settled: " + what
+    for r, s in run.signatures:  # a nonce, a key and a hash fix s
+        if run.earlier_signatures.setdefault(r, s) != s:
+            yield "nonce-unique", "transaction-nonce-reused: %064x" % r
+    report.payments = run.for_series()
+    report.count("payments of the system under test", len(run.orders))
+    report.count("blocks of its chain", run.tip[0] - run.start[0])
+    report.count("signatures of transactions, for their nonces", len(run.signatures))
+    if run.driver:
+        report.unchecked.append("that the chain driver's answers are true: only that they agree")
 
 
 # ---- verifier/keccak.py --------------------------------------------------------------------------
@@ -6660,7 +1976,7 @@ def encoded_slot(encoding: str, slot: int) -> Optional[bytes]:
         slot.to_bytes(width, "little" if encoding.endswith("-le") else "big")
 
 
-def has_slot(terms: MessageTerms, covered: List[bytes], slot: int) -> bool:
+def has_slot(terms: Record, covered: List[bytes], slot: int) -> bool:
     encoded = encoded_slot(terms["slot_encoding"], slot) if slot >= 0 else None
     if encoded is None:
         return False
@@ -6669,12 +1985,12 @@ def has_slot(terms: MessageTerms, covered: List[bytes], slot: int) -> bool:
     return any(re.search(pattern, one) for one in covered)
 
 
-def message_input(terms: MessageTerms, message: bytes) -> bytes:
+def message_input(terms: Record, message: bytes) -> bytes:
     """What the signature scheme takes."""
     return message if terms["hash"] == "none" else MESSAGE_HASHES[terms["hash"]](message)
 
 
-def is_bound(terms: MessageTerms, message: bytes, inner: List[bytes], digest: bytes,
+def is_bound(terms: Record, message: bytes, inner: List[bytes], digest: bytes,
              slot: Optional[int]) -> bool:
     """The signature covers the request's digest and slot, directly or through inner hashes."""
     covered = [message]
@@ -6686,1717 +2002,156 @@ def is_bound(terms: MessageTerms, message: bytes, inner: List[bytes], digest: by
         (slot is None or "slot_encoding" not in terms or has_slot(terms, covered, slot))
 
 
-# ---- verifier/signing_records.py -----------------------------------------------------------------
-# The digests and requests of a signing run, and the check of one signature.
+# ---- verifier/signing.py -------------------------------------------------------------------------
+# A user's own signer gives valid signatures, never reuses a nonce, and signs each slot once.
+EARLIER_RECORD = "state/earlier-signatures.ndjson"  # only in an exploration or a canary
 
-def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
-    """A function of a digest, 64 bytes and a window. ECDSA takes the digest as its hash, and a
-    high s."""
+
+def signature_check(scheme: str, key: bytes) -> Callable[[bytes, bytes, int], bool]:
+    """A function of a message, 64 bytes and a window. ECDSA takes a hash, and also a high s."""
     if scheme == "ed25519":
         return functools.partial(ed25519_verify, key)
     if scheme == "bip340":
         return Curve(decompress(b"\x02" + key)).bip340
     curve = {"ecdsa-secp256k1": SECP256K1, "ecdsa-p256": P256}[scheme]
     verifier = Curve(decompress(key, curve), curve)
-    return lambda digest, both, window=WINDOW: verifier.ecdsa_numbers(
+    return lambda digest, both, window: verifier.ecdsa_numbers(
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
-
-
-class SignedAnswer(NamedTuple):
-    signatures: Tuple[bytes, ...] = (b"",)  # several only in a multisig
-    message: bytes = b""  # this and the next only with `real_messages`
-    inner: Tuple[bytes, ...] = ()
-
-
-def signed_answer(record: Record) -> SignedAnswer:
-    return SignedAnswer(
-        (bytes.fromhex(record.get("signature") or ""), *hex_list(record, "cosignatures")),
-        bytes.fromhex(record.get("message") or ""), tuple(hex_list(record, "inner")))
-
-
-def signed_input(signing: SigningTerms, digest: bytes, answer: SignedAnswer) -> bytes:
-    terms = signing.get("real_messages")
-    return message_input(terms, answer.message) if terms else digest
-
-
-def answer_check(signing: SigningTerms) -> Callable[..., bool]:
-    """A function of a request's digest and slot, its answer and a window."""
-    terms = signing.get("real_messages")
-    cosigners = terms.get("cosigner_keys", []) if terms else []
-    keys = {key: signature_check(signing["scheme"], bytes.fromhex(key))
-            for key in (signing["public_key"], *cosigners)}
-
-    def is_valid(digest: bytes, slot: Optional[int], answer: SignedAnswer,
-                 window: int = WINDOW) -> bool:
-        signed = signed_input(signing, digest, answer)
-        signers = {next((key for key, verifies in keys.items()
-                         if len(one) == 64 and verifies(signed, one, window)), None)
-                   for one in answer.signatures}
-        if None in signers or cosigners and len(signers) < signing["threshold"]:
-            return False
-        return not terms or is_bound(terms, answer.message, list(answer.inner), digest, slot)
-    return is_valid
 
 
 def digest_of_preimage(record: Record) -> bytes:
     return tagged_hash("quorum-roulette/test-digest", text(record, "preimage").encode())
 
 
-def commitments_in(record: Record) -> List[str]:
-    return [one for one in (record.get("commitments") or "").lower().split(",") if one]
-
-
-class Digest:
-    """One digest, over all requests for it."""
-    requests: List["SignRequest"]
-
-    def __init__(self, where: str, record: Record) -> None:
-        self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
-        self.purpose = record.get("purpose") or ""
-        if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
-            raise ValueError("unknown purpose")
-        if digest_of_preimage(record).hex() != self.hex:
-            raise ValueError("the digest is not the tagged hash of its preimage")
-        self.requests, self.replaced = [], False
-        self.sent = self.until = 0  # until sum_up()
-        self.signed: Optional[int] = None
-        self.refused = False
-
-    def sum_up(self, requests: List["SignRequest"]) -> None:
-        self.requests = requests
-        asked = [one for one in self.requests if one.intent not in GETS]
-        self.sent = self.requests[0].invoked
-        self.signed = min((one.ended for one in self.requests if one.valid), default=None)
-        self.until = max([self.sent] + [one.ended for one in asked]) if self.signed is None \
-            else self.signed
-        self.refused = self.signed is None and any(one.told == "refused" for one in asked)
-
-
-class SignRequest(Request):
-    commitments: List[str]
-
-    def __init__(self, where: str, record: Record, digest: Digest) -> None:
-        super().__init__(where, record)
-        self.digest, self.intended = digest.hex, integer(record, "intended_us")
-        self.slot: Optional[int] = digest.slot
-        self.is_conflict = digest.purpose == "conflict"
-        self.is_conflict_or_first = digest.purpose in ("conflict", "first")
-        if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
-                                                                                  digest.slot):
-            raise ValueError("the request has another digest or slot than its key")
-        self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
-        self.next_sent = FOREVER  # when the next request of any digest was sent
-        self.recovery_id: Optional[int] = None
-        self.answer, self.signed = SignedAnswer(), b""  # see signed_input(); set if it is valid
-
-    def end(self, where: str, record: Record) -> None:
-        super().end(where, record)
-        if record["type"] != "answer":
-            return
-        if self.told not in ("accepted", "refused", "unknown") or self.ended < self.invoked:
-            raise ValueError("not a valid answer")
-        if record.get("signature") is not None:
-            if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
-                raise ValueError("the signature is not 64 bytes of hex")
-            self.answer = signed_answer(record)
-            self.signature = self.answer.signatures[0]
-        if record.get("recovery_id") is not None:
-            self.recovery_id = integer(record, "recovery_id")
-        self.undecodable = record.get("undecodable") or ""
-        self.commitments = commitments_in(record)
-
-
-def is_own_answer(request: Request) -> bool:
-    """A gateway's 502 or 504 and a driver's `unknown` may only mean that a member is dead."""
-    return request.told == "refused" or request.status not in (None, 0, 502, 504)
-
-
-# ---- verifier/signature_form.py ------------------------------------------------------------------
-# Whether valid ECDSA signatures have the form that the experiment asks for.
-
-def nonce_point_parity(key: Curve, request: SignRequest) -> int:
-    """Of R = (z G + r Q) / s, on secp256k1. For a valid signature, that is not infinity."""
-    r, s = (int.from_bytes(request.signature[at:at + 32], "big") for at in (0, 32))
-    inverse = pow(s, -1, N)
-    point = key.sum(int.from_bytes(request.signed, "big") * inverse % N, r * inverse % N)
-    return to_affine([cast(Jacobian, point)])[0][1] % 2
-
-
-def with_low_s(scheme: str, signature: bytes) -> bytes:
-    """In ECDSA, anybody can negate s. A signature of another scheme is returned as it is."""
-    if not scheme.startswith("ecdsa-"):
-        return signature
-    order = (P256 if scheme == "ecdsa-p256" else SECP256K1).n
-    s = int.from_bytes(signature[32:], "big")
-    return signature[:32] + min(s, order - s).to_bytes(32, "big")
-
-
-def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
-    """Of the claim `signature-form`."""
-    curve = P256 if signing["scheme"] == "ecdsa-p256" else SECP256K1
-    key = Curve(decompress(bytes.fromhex(signing["public_key"]), curve), curve)
-    lower_id, state = signing["form"].get("recovery_id"), "shown"
-    for one in valid:
-        if signing["form"]["low_s"] and any(int.from_bytes(each[32:], "big") > curve.n // 2
-                                            for each in one.answer.signatures):
-            return "violated"
-        if lower_id is None:
-            continue
-        if one.recovery_id is None:
-            state = "open"
-        elif one.recovery_id != lower_id + nonce_point_parity(key, one):
-            return "violated"
-    return state
-
-
-# ---- verifier/takeovers.py -----------------------------------------------------------------------
-# Whether a standby that takes over knew which slots were used (docs/audit/signer-checks.md).
-SHORTEST_TIMEOUT_US = 1_000_000  # a quicker error is taken as final
-NO_REFUSAL = "a standby signed before it had refused the last slot"
-SentIn = Callable[[float, float], Iterator[SignRequest]]
-
-
-def may_be_queued(request: SignRequest, signalled: float, gone: float) -> bool:
-    """It failed by a timeout, and not just with the victims of a fault."""
-    since = request.invoked if request.ended < signalled else max(request.invoked, gone)
-    return not (request.valid or request.not_sent or request.told == "refused") and \
-        (request.status == 504 or request.ended - since >= SHORTEST_TIMEOUT_US)
-
-
-def handovers(hit: Iterable[Tuple[str, Fault]]) -> Iterator[Tuple[float, float, Set[str]]]:
-    """From each moment at which a fault of members was sent or they were gone, until the next one,
-    with the members that are down."""
-    sent: Dict[int, int] = {}  # by fault
-    gone: Dict[int, int] = {}
-    for _, one in hit:
-        key, proof = one["fault_id"], one["proof"]
-        sent[key] = min(sent.get(key, proof["sent_us"]), proof["sent_us"])
-        gone[key] = max(gone.get(key, 0), 0 if keeps_running(one) else proof.get("reaped_us") or 0)
-    times: List[float] = sorted({*sent.values(), *(max(sent[key], gone[key]) for key in sent)})
-    waiting: Deque[Tuple[int, float, str]] = collections.deque(
-        sorted((sent[one["fault_id"]], ready_at(one), member) for member, one in hit))
-    lasting: List[Tuple[int, float, str]] = []
-    for start, end in zip(times, [*times[1:], FOREVER]):
-        while waiting and waiting[0][0] <= start:
-            lasting.append(waiting.popleft())
-        lasting = [one for one in lasting if one[1] >= start]
-        yield start, end, {member for _, _, member in lasting}
-
-
-def reached_points(fired: Iterable[Fault]) -> Iterator[float]:
-    for fault in fired:
-        if fault.get("hit"):
-            reached = fault["hit"].get("reached_us")
-            yield fault["proof"]["sent_us"] if reached is None else reached
-
-
-class SlotSweep:
-    """What the clients knew at a time, which must not decrease."""
-
-    def __init__(self, sent_in: SentIn) -> None:
-        self.sent_in = sent_in
-        self.now: float = 0
-        self.last_slot: Optional[int] = None  # the highest that was signed
-        self.open: List[SignRequest] = []  # in flight or queued, for that slot or a later one
-
-    def advance(self, now: float) -> None:
-        for one in self.sent_in(self.now, now):
-            if one.valid and one.ended < now and one.slot is not None:
-                self.note_signed(one.slot)
-            elif (one.valid or not (one.not_sent or one.told == "refused" or one.is_conflict)) and \
-                    (one.ended >= now or may_be_queued(one, now, now)):
-                self.open.append(one)
-        for one in self.open:
-            if one.valid and one.ended < now and one.slot is not None:
-                self.note_signed(one.slot)
-        self.now, self.open = now, [
-            one for one in self.open if (one.ended >= now or may_be_queued(one, now, now)) and
-            (self.last_slot is None or one.slot is not None and one.slot >= self.last_slot)]
-
-    def note_signed(self, slot: int) -> None:
-        self.last_slot = slot if self.last_slot is None else max(self.last_slot, slot)
-
-
-class Takeovers:
-    """A standby is a URL that answered between two faults, and signed nothing. The only URL, a
-    gateway's, and that of a member which forwards may lead to one after each fault."""
-
-    def __init__(self, sent_in: SentIn, fault_starts: Iterable[float], spare: int,
-                 endpoint_members: Mapping[str, Sequence[str]]) -> None:
-        self.sent_in, self.spare, self.endpoint_members = sent_in, spare, endpoint_members
-        self.times: List[float] = [0, *fault_starts, FOREVER]
-        self.urls = {one.coordinator for one in sent_in(0, FOREVER)}
-        self.signing_urls = {one.coordinator for one in sent_in(0, FOREVER) if one.valid}
-
-    def doubts(self, hit: Iterable[Tuple[str, Fault]]) -> Iterator[str]:
-        """`hit` has the faults of members, each with its member. It is read twice."""
-        sweep, begun = SlotSweep(self.sent_in), 0
-        standbys: Set[str] = set()
-        for start, end, down in handovers(hit):
-            while self.times[begun + 1] <= start:
-                standbys, begun = self.standbys_in(*self.times[begun:begun + 2]), begun + 1
-            sweep.advance(start)
-            if sweep.last_slot is None or len(down) > self.spare:
-                continue
-            for name in self.signing_urls:
-                own = self.endpoint_members.get(name) if len(self.urls) > 1 else None
-                if own is not None and (name in standbys or not down.isdisjoint(own)):
-                    continue
-                if self.refuses_first(name, start, end, sweep.last_slot, True) is False:
-                    yield NO_REFUSAL
-                if any(one.coordinator == name for one in sweep.open):
-                    yield "a standby may have signed a request that was open at the fault"
-        if len(self.urls) > 1 and not self.each_standby_refuses():
-            yield NO_REFUSAL
-
-    def has_hit_conflict(self, reached: Iterable[float]) -> bool:
-        """Conflicts go ahead of all requests, so one of them may reach a fault's point first."""
-        since: float = 0
-        open_until: float = 0  # of the conflicts so far
-        is_conflict = False  # the last request
-        for time in sorted(reached):
-            for one in (one for one in self.sent_in(since, time) if not one.not_sent):
-                is_conflict = one.is_conflict
-                if is_conflict:
-                    open_until = max(open_until, one.ended)
-            if is_conflict or open_until >= time:
-                return True
-            since = time
-        return False
-
-    def each_standby_refuses(self) -> bool:
-        """At its own URL, if it takes over. Once is enough."""
-        sweep = SlotSweep(self.sent_in)
-        has_refused: Dict[str, bool] = {}
-        for since, start, end in zip(self.times, self.times[1:], self.times[2:]):
-            sweep.advance(start)
-            if sweep.last_slot is None:
-                continue
-            for name in self.standbys_in(since, start):
-                refused = self.refuses_first(name, start, end, sweep.last_slot, False)
-                if refused is not None:
-                    has_refused[name] = refused or has_refused.get(name, False)
-        return all(has_refused.values())
-
-    def standbys_in(self, start: float, end: float) -> Set[str]:
-        return {one.coordinator for one in self.sent_in(start, end)
-                if one.told in ("accepted", "refused", "unknown")} - \
-            {one.coordinator for one in self.sent_in(start, end) if one.valid}
-
-    def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
-                      shares_member: bool) -> Optional[bool]:
-        """None if it signs nothing. A standby may refuse everything, so a refusal of a new slot
-        cancels the earlier ones, unless it shares a member with a URL that has got that far."""
-        refused: float = FOREVER
-        used = slot
-        for one in self.sent_in(start, end):
-            if one.coordinator != endpoint:
-                if shares_member and one.valid and one.slot is not None:
-                    used = max(used, one.slot)
-                continue
-            if one.valid:
-                return refused <= one.invoked
-            if one.told != "refused" or one.slot is None:
-                continue
-            if one.is_conflict and one.slot >= slot:
-                refused = min(refused, one.ended)
-            elif not one.is_conflict and one.slot > used:
-                refused = FOREVER
-        return None
-
-
-# ---- verifier/failbacks.py -----------------------------------------------------------------------
-# Whether a member that leads again knew which slots were used.
-MOST_UNTESTED_PERCENT = 10
-SHORTEST_WAIT_US = 250_000  # a younger request is taken as being worked on
-
-
-def with_highest_signed(requests: Iterable[SignRequest]
-                        ) -> Iterator[Tuple[SignRequest, Optional[int]]]:
-    """Each with the highest slot whose signature the clients had when they sent it."""
-    coming: List[Tuple[int, int]] = []
-    highest: Optional[int] = None
-    for one in requests:
-        while coming and coming[0][0] < one.invoked:
-            slot = heapq.heappop(coming)[1]
-            highest = slot if highest is None else max(highest, slot)
-        if one.valid and one.slot is not None:
-            heapq.heappush(coming, (one.ended, one.slot))
-        yield one, highest
-
-
-def is_refused_by(conflict: Optional[SignRequest], time: float) -> bool:
-    return conflict is not None and conflict.told == "refused" and conflict.ended <= time
-
-
-def has_failed(conflict: Optional[SignRequest]) -> bool:
-    return conflict is not None and conflict.told != "refused"
-
-
-def restarted_at(fault: Fault) -> float:
-    return fault.get("restarted_us") or ready_at(fault)
-
-
-class UrlState(NamedTuple):
-    tested: float = 0  # of its last signature or refusal, or its return
-    conflict: Optional[SignRequest] = None  # the last one for the highest slot since it signed
-    owes_refusal: bool = False  # since its member was gone or paused, or a timeout
-    learnt_slot: float = -FOREVER  # the highest that timed out while it owed
-
-    def after_conflict(self, one: SignRequest, slot: int) -> "UrlState":
-        if one.invoked < self.tested or one.told == "refused" and slot <= self.learnt_slot:
-            return self
-        if self.conflict is not None and is_refused_by(self.conflict, one.invoked):
-            return self._replace(tested=self.conflict.invoked, conflict=one, owes_refusal=False)
-        return self._replace(conflict=one)
-
-    def after_timeout(self, one: SignRequest, is_watched: bool) -> "UrlState":
-        """The member may have learnt this slot. If it was untested, only a higher one tests it."""
-        if is_refused_by(self.conflict, one.invoked):
-            return self._replace(owes_refusal=False)
-        if self.owes_refusal or is_watched and has_failed(self.conflict):
-            slot = -FOREVER if one.slot is None else one.slot
-            return UrlState(self.tested, None, True, max(self.learnt_slot, slot))
-        return self
-
-
-class ProbeTimes:
-    """Threshold probes leave requests at their survivors, so their time is left out."""
-
-    def __init__(self, times: Iterable[Tuple[float, float]]) -> None:
-        self.starts: List[float] = []
-        self.ends: List[float] = []
-        for start, end in sorted(times):
-            if self.ends and self.ends[-1] >= start:
-                self.ends[-1] = max(self.ends[-1], end)
-            else:
-                self.starts.append(start)
-                self.ends.append(end)
-
-    def overlaps(self, request: SignRequest) -> bool:
-        """One that was already waiting is not the probe's doing."""
-        at = bisect.bisect_right(self.ends, request.invoked)
-        return at < len(self.starts) and \
-            self.starts[at] <= min(request.ended, request.invoked + SHORTEST_WAIT_US)
-
-    def last_end(self, until: float) -> float:
-        at = bisect.bisect_right(self.ends, until)
-        return self.ends[at - 1] if at else 0
-
-    def time_between(self, since: float, until: float) -> float:
-        return sum(max(0, min(end, until) - max(start, since))
-                   for start, end in zip(self.starts, self.ends))
-
-
-def forwardable_requests(run: Takeovers, returned_urls: Set[str]
-                         ) -> Iterator[Tuple[SignRequest, int]]:
-    """With the highest signed slot. A member that stood by and was never down forwards nothing."""
-    direct = (run.standbys_in(*run.times[:2]) & set(run.endpoint_members)) - returned_urls
-    return ((one, highest) for one, highest in with_highest_signed(run.sent_in(0, FOREVER))
-            if highest is not None and one.coordinator not in direct)
-
-
-def has_waited_for_member(requests: Iterable[Tuple[SignRequest, int]],
-                          silences: Iterable[Fault], probes: ProbeTimes) -> bool:
-    """A new request may have lain at a silent member, which then got it before any conflict."""
-    ends = sorted(((ready_at(fault), restarted_at(fault)) for fault in silences), key=first_of)
-    over, resumed, passed = [ready for ready, _ in ends], sorted(back for _, back in ends), 0
-    earliest: List[float] = list(itertools.accumulate((back for _, back in reversed(ends)), min))
-    earliest.reverse()
-    timed_out = -FOREVER  # the highest slot
-    for one, highest in requests:
-        while passed < len(ends) and resumed[passed] <= one.invoked:
-            passed += 1
-            if timed_out >= highest:
-                return True
-        if one.is_conflict or one.not_sent or one.told == "refused" or probes.overlaps(one):
-            continue
-        if one.slot is not None and may_be_queued(one, 0, 0):
-            timed_out = max(timed_out, one.slot)
-        waited = one.invoked + SHORTEST_WAIT_US
-        at = bisect.bisect_left(over, waited)
-        if at < len(ends) and one.ended >= max(waited, earliest[at]):
-            return True
-    return False
-
-
-def new_slots_and_states(requests: Iterable[Tuple[SignRequest, int]], own: List[Tuple[Fault, str]],
-                         is_watched: Callable[[SignRequest], bool]
-                         ) -> Iterator[Tuple[SignRequest, UrlState, float]]:
-    """Each signature and each timeout that ends a gap, with its URL's fastest refusal so far. `own`
-    has the faults from which a member returned, with each of its URLs."""
-    # A conflict that has waited at a paused member may be for a slot that it signed itself.
-    ended = collections.deque(sorted(
-        ((gone_at(fault), url, restarted_at(fault) if keeps_running(fault) else gone_at(fault))
-         for fault, url in own if fault["signal"] not in NETWORK_FAULTS), key=first_of))
-    states: Dict[str, UrlState] = collections.defaultdict(UrlState)
-    fastest: Dict[str, float] = collections.defaultdict(lambda: FOREVER)
-    for one, highest in requests:
-        while ended and ended[0][0] <= one.invoked:
-            _, url, counts_from = ended.popleft()
-            states[url] = UrlState(counts_from, None, True, states[url].learnt_slot)
-        url = one.coordinator
-        if one.valid:
-            yield one, states[url], fastest[url]
-            states[url] = UrlState(one.invoked)
-        elif one.is_conflict and one.slot is not None and one.slot >= highest:
-            if one.told == "refused":
-                fastest[url] = min(fastest[url], one.ended - one.invoked)
-            states[url] = states[url].after_conflict(one, one.slot)
-        elif not one.is_conflict and may_be_queued(one, 0, 0):
-            states[url] = states[url].after_timeout(one, is_watched(one))
-            if not states[url].owes_refusal:
-                yield one, states[url], fastest[url]
-
-
-def failback_doubts(run: Takeovers, hit: Iterable[Tuple[str, Fault]], end: float,
-                    started_by_run: Container[str], probes: ProbeTimes,
-                    earlier_returns: Sequence[float]) -> Iterator[str]:
-    """`hit` has the faults of members, each with its member. `earlier_returns` has the start of the
-    load, if a member may have returned in an earlier run."""
-    returned = [(member, fault) for member, fault in hit if fault.get("ready_us") is not None]
-    own = [(fault, url) for member, fault in returned
-           for url, members in run.endpoint_members.items() if member in members]
-    urls = {url for _, url in own}
-    if has_waited_for_member(forwardable_requests(run, urls),
-                             (fault for _, fault in returned if keeps_running(fault)), probes):
-        yield "a request may have waited at a silent member, which got it before any conflict"
-    first = min((restarted_at(fault) if keeps_running(fault) or member in started_by_run
-                 else gone_at(fault) for member, fault in returned), default=FOREVER)
-    for start in (first, *earlier_returns):
-        yield from gap_doubts(forwardable_requests(run, urls), own, start, end, probes)
-
-
-def gap_doubts(requests: Iterable[Tuple[SignRequest, int]], own: List[Tuple[Fault, str]],
-               start: float, end: float, probes: ProbeTimes) -> Iterator[str]:
-    def is_watched(request: SignRequest) -> bool:
-        return start <= request.invoked < end and not probes.overlaps(request)
-
-    gaps: List[Tuple[float, float]] = []  # in which a new leader would have got a new slot first
-    for one, (since, conflict, owes, _), fastest in new_slots_and_states(requests, own, is_watched):
-        if owes and not is_refused_by(conflict, one.invoked) or \
-                is_watched(one) and has_failed(conflict):
-            yield "a member that had returned may have signed before it refused the highest slot"
-        if not is_watched(one):
-            continue
-        # A conflict that `one` has overtaken is refused no sooner than one sent together with it.
-        if conflict is not None and is_refused_by(conflict, min(one.ended, one.invoked + fastest)):
-            since = conflict.invoked
-        since = max(since, start, probes.last_end(one.invoked))
-        if since >= one.invoked:
-            continue
-        while gaps and gaps[-1][1] >= since:
-            since = min(since, gaps.pop()[0])
-        gaps.append((since, one.invoked))
-    untested = sum(until - since for since, until in gaps)
-    watched = end - start - probes.time_between(start, end) if start < end else 0
-    if 100 * untested > MOST_UNTESTED_PERCENT * watched:
-        yield "a member that leads again may have got a new slot before a conflict"
-
-
-# ---- verifier/signing.py -------------------------------------------------------------------------
-# Derives the invariants of a user's own signer again (docs/audit/signer-checks.md).
-SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
-                      "quorum-continuity", "one-signature-per-slot", "parts-return"]
-MOST_SKIPPED_TURNS = 20_000_000
-EARLIER_RECORD = "state/earlier-signatures.ndjson"  # only in an exploration or a canary
-
-Number = TypeVar("Number", int, float)
-Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
-Split = Tuple[int, int, Set[str], bool]  # see Signer.splits()
-# A part, from and until when it may be down, and from and until when it is proven unable to run.
-Downtime = Tuple[str, float, float, float, float]
-
-
-class Stretch(NamedTuple):
-    """A time in which nothing changed."""
-    start: float
-    end: float
-    down: FrozenSet[str]  # the members that may be down
-    others: FrozenSet[str]  # the other parts that may be down
-    absent: Dict[str, float]  # until when each member is proven unable to run
-
-
-def nearest_rank(values: Sorted[Number], share: float) -> Number:
-    """Of sorted values."""
-    return values[max(1, math.ceil(share * len(values))) - 1] if values else 0
-
-
-class Sweep(Generic[Spanning]):
-    """Finds the spans (start, end, ...) that contain a time. The times must not decrease."""
-
-    def __init__(self, spans: Iterable[Spanning]) -> None:
-        self.waiting = sorted(enumerate(spans), key=lambda one: cast(float, one[1][0]),
-                              reverse=True)
-        self.open: List[Tuple[int, Spanning]] = []
-
-    def at(self, time_us: float) -> List[Spanning]:
-        """In the order in which they were given."""
-        while self.waiting and self.waiting[-1][1][0] <= time_us:
-            bisect.insort(self.open, self.waiting.pop())
-        self.open = [one for one in self.open if one[1][1] >= time_us]
-        return [span for _, span in self.open]
-
-
-class Outcome:
-    """Of one invariant."""
-    violations: Spool[str]
-    doubts: Spool[str]
-
-    def __init__(self) -> None:
-        self.violations, self.doubts, self.checked, self.exercised = Spool(), Spool(), 0, True
-
-    @property
-    def status(self) -> str:
-        if self.violations or self.doubts:
-            return "fail" if self.violations else "inconclusive"
-        if not self.exercised:
-            return "not-exercised"
-        return "pass" if self.checked else "inconclusive"
-
-
-class MemberRestart(NamedTuple):
-    kills: List[Fault]
-    since: int
-    until: float  # a member that signing did not wait for is started
-
-
-def overlapping_kills(faults: Iterable[List[Fault]]) -> Iterator[List[List[Fault]]]:
-    """Each largest set of several faults whose victims were down at the same time."""
-    down: List[List[Fault]] = []
-    for kills in faults:
-        still = [one for one in down if min(map(ready_at, one)) > min(map(gone_at, kills))]
-        if len(down) > max(1, len(still)):
-            yield down
-        down = [*still, kills]
-    if len(down) > 1:
-        yield down
-
-
-class Signer(OwnSystem):
-    """A signing run: every signature is verified here, and every invariant is derived again."""
-    RECORDS = OwnSystem.RECORDS | {EARLIER_RECORD}
-    keys: Table[str, Digest]
-    operations: Table[int, SignRequest]
-    late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
-    skipped: Spool[int]
-    timeline: List[Stretch]
-    requests: Spool[SignRequest]
-    digests: Spool[Digest]
-    wanted: Sorted[Digest]
-
-    def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
-        super().__init__(archive, rules)
-        self.signing = self.terms["signing"]
-        self.members, self.threshold = self.signing["members"], self.signing["threshold"]
-        self.spare = len(self.members) - self.threshold
-        self.endpoint_members, self.endpoint_unknown = self.terms.get("endpoint_members", {}), False
-        self.limit = self.signing["outage_ms"] * 1000
-        self.late, self.skipped, self.timeline = [], Spool(), []
-        self.requests, self.digests, self.wanted = Spool(), Spool(), Sorted(())  # once judged
-        self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
-        self.stall_list: List[OwnDelay] = []
-        self.hold_list: List[OwnDelay] = []
-        self.earlier: Table[object, str] = Table()  # the digest of each nonce and slot
-        self.follows_a_run = False
-        self.load_all(("history", self.load_requests), ("earlier runs", self.load_earlier))
-
-    def keep(self, where: str, kind: str, event: Record) -> None:
-        if kind == "phase" and self.rules >= CLAIM_RULES:
-            self.stall_list += own_delays_in(event, "stalls")
-            self.hold_list += own_delays_in(event, "holds")
-        super().keep(where, kind, event)
-
-    def load_requests(self) -> None:
-        used: Table[str, None] = Table()
-        ended, last = None, 0
-        for where, record in self.archive.records("history.ndjson", "roulette-history", 2):
-            try:
-                if ended:
-                    raise ValueError("a line after the end of the record")
-                if record["type"] == "key":
-                    digest = Digest(where, record)
-                    if text(record, "key") in self.keys or digest.hex in used:
-                        raise ValueError("a key or digest that was used before")
-                    if record.get("replaces"):
-                        old = self.keys[record["replaces"]]
-                        old.replaced = True
-                        self.keys[record["replaces"]] = old
-                    used.add(digest.hex)
-                    self.keys[record["key"]] = digest
-                elif record["type"] == "invoke":
-                    request = SignRequest(where, record, self.keys[record["key"]])
-                    if request.number in self.operations or request.invoked < last:
-                        raise ValueError("op %d is repeated or out of order" % request.number)
-                    self.operations[request.number], last = request, request.invoked
-                elif record["type"] in ("answer", "no_answer"):
-                    self.end_operation(where, record)
-                elif record["type"] == "end":
-                    ended = (record["keys"], record["ops"])
-                else:
-                    self.take_schedule_line(record)
-            except MISREAD as error:
-                raise Unreadable("%s: %r" % (where, error))
-        self.check_history_end(ended)
-
-    def load_earlier(self) -> None:
-        """The signatures of earlier runs that share a nonce or a slot with this one."""
-        if EARLIER_RECORD not in self.archive.files:
-            return
-        is_valid = answer_check(self.signing)
-        for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
-            if record["record"] == "totals":
-                self.follows_a_run = integer(record, "compared") > 0
-                continue
-            digest, answer = digest_of_preimage(record), signed_answer(record)
-            if record["record"] != "signature" or not is_valid(digest, record.get("slot"), answer):
-                raise Unreadable(where + ": not a valid signature")
-            for used in [*self.nonces_of(answer, commitments_in(record)), record.get("slot")]:
-                self.earlier.setdefault(used, digest.hex())
-
-    def take_schedule_line(self, record: Record) -> None:
-        turns = integer(record, "turns")
-        if record["type"] == "skipped":
-            first, last = integer(record, "first_intended_us"), integer(record, "last_intended_us")
-            if not 0 <= turns <= MOST_SKIPPED_TURNS - len(self.skipped) or not 0 <= first <= last:
-                raise ValueError("too many skipped turns, or their times are not in order")
-            self.skipped += (first + i * ((last - first) // max(1, turns - 1))
-                             for i in range(turns))
-        elif record["type"] != "behind":
-            raise ValueError("unknown type " + record["type"])
-        elif text(record, "cause") == "generator":
-            self.late.append((integer(record, "t_us"), integer(record, "longest_us")))
-
-    def verify_requests(self) -> None:
-        places: Table[Tuple[bytes, Optional[int], SignedAnswer], int] = Table()
-        self.invoked: Sorted[float] = Sorted(one.invoked for one in self.operations.values())
-        for one in self.operations.values():
-            if one.signature:
-                places.setdefault((bytes.fromhex(one.digest), one.slot, one.answer), len(places))
-        with SignatureBatch(answer_check(self.signing), Spool(places)) as batch:
-            valid = bytes(batch.results())
-        for one, next_sent in zip(self.operations.values(),
-                                  itertools.chain(self.invoked[1:], [FOREVER])):
-            one.next_sent, one.valid = next_sent, bool(
-                one.signature and valid[places[bytes.fromhex(one.digest), one.slot, one.answer]])
-            if one.valid:
-                one.signed = signed_input(self.signing, bytes.fromhex(one.digest), one.answer)
-            self.requests.append(one)
-
-    def sum_up_digests(self) -> None:
-        by_key = Groups((one.key, one) for one in self.requests)
-        for key, digest in self.keys.items():
-            requests = by_key[key]
-            if requests:
-                digest.sum_up(requests)
-                self.digests.append(digest)
-        self.wanted = Sorted((one for one in self.digests if one.signed is not None or
-                              one.purpose not in ("conflict", "check")), key=lambda one: one.sent)
-        # The time of the first signature for a digest that was first sent at some time or later.
-        self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
-                                           if one.signed is not None)
-
-    def judge(self) -> "Signer":
-        if not self.begin_judging():
-            return self
-        self.verify_requests()
-        self.sum_up_digests()
-        self.end = self.phases.get("settle", max((one.until for one in self.digests), default=0))
-        for fault in self.faults:
-            self.weigh_fault(fault)
-        self.weigh_sequence(self.next_signature)
-        self.timeline = self.stretches()
-        self.stretch_starts = [stretch.start for stretch in self.timeline]
-        self.stalls, self.holds = DelayLog(self.stall_list), DelayLog(self.hold_list)
-        self.kept_down = self.times_kept_down()
-        for name, outcome in self.outcomes.items():
-            getattr(self, name.replace("-", "_"))(outcome)
-        required = {"signature-valid", "quorum-continuity"} | {
-            fault.get("probe") for fault in self.faults if not self.optional}
-        required |= {"one-signature-per-slot"} if self.signing["conflicting_slots"] else set()
-        for name, outcome in self.outcomes.items():
-            if outcome.status == "inconclusive" or name in required and \
-                    outcome.status == "not-exercised":
-                self.doubts.append("%s is %s" % (name, outcome.status))
-        if "form" in self.signing and any(one.valid for one in self.requests):
-            self.claim("signature-form",
-                       state_of_form(self.signing, (one for one in self.requests if one.valid)))
-        weigh_maintenance(self, self.next_signature,
-                          self.outcomes["threshold-enforced"].status == "pass")
-        self.weigh_latency()
-        return self
-
-    def fresh(self, start: float, end: float) -> Iterator[Digest]:
-        """The digests that were first sent in this time."""
-        return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
-
-    def sent_in(self, start: float, end: float) -> Iterator[SignRequest]:
-        return self.requests[self.invoked.count_below(start):self.invoked.count_below(end)]
-
-    def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
-        return itertools.islice(self.fresh(start, end), 1)
-
-    def paused(self, start: float, end: float) -> float:
-        return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
-
-    # ---- the tool's own time ----
-    @remembered
-    def times_of_faults(self) -> DisjointSpans:
-        return DisjointSpans((one["proof"]["sent_us"], max(one["proof"]["sent_us"], (
-            gone_at(one) if takes_nothing_down(one) and one.get("ready_us") is None
-            else ready_at(one)))) for one in self.fired())
-
-    def times_kept_down(self) -> DisjointSpans:
-        """When the run itself kept the quorum away. A part's own start is not its doing."""
-        kept = DisjointSpans(
-            (one["proof"]["sent_us"],
-             max(one["proof"]["sent_us"], one.get("restarted_us") or FOREVER))
-            for one in self.part_faults() if self.rules >= CLAIM_RULES and
-            (one.get("restarted_us") or stays_down(one)))
-        return DisjointSpans(piece for one in self.timeline
-                             if one.others or len(one.down) > self.spare
-                             for piece in kept.within(one.start, one.end))
-
-    def held(self, start: float, end: float) -> float:
-        """At a point. A hold during a fault is that fault."""
-        edges = [start, *itertools.chain(*self.times_of_faults().within(start, end)), end]
-        return sum(max(self.holds.at_least(cause, since, until) for cause in ("message", "call"))
-                   for since, until in zip(edges[::2], edges[1::2]))
-
-    def counted(self, start: float, end: float) -> float:
-        return end - start - max(self.paused(start, end), self.held(start, end))
-
-    def doubtful(self, start: float, end: float) -> float:
-        return self.stalls.at_most(start, end) + sum(self.holds.at_least(cause, start, end)
-                                                     for cause in ("requests", "gap"))
-
-    @remembered
-    def first_fault(self) -> float:
-        return min((one["proof"]["sent_us"] for one in self.fired()), default=FOREVER)
-
-    @remembered
-    def never_worked(self) -> bool:
-        """The load asked before the first fault, and got no signature until then."""
-        fault, failed = self.first_fault(), False
-        for digest in (one for one in self.fresh(0, fault) if one.purpose in ("", "heartbeat")):
-            if digest.signed is not None and digest.signed < fault:
-                return False
-            failed = failed or digest.requests[0].ended < fault or fault - digest.sent > self.limit
-        return failed and self.rules >= CLAIM_RULES
-
-    # ---- who was up ----
-    @remembered
-    def part_faults(self) -> Spool[Fault]:
-        return Spool(filter(takes_part_down, self.fired()))
-
-    def part_of(self, fault: Fault) -> str:
-        """The tap of one member counts as that member."""
-        return self.terms.get("tap_members", {}).get(fault["victim"], fault["victim"])
-
-    def is_quorum_unclear(self) -> bool:
-        """A member that is cut at one tap, or from some peers, may still be part of a quorum."""
-        without = Sorted((one[:2] for one in self.timeline if len(one.down) > self.spare),
-                         operator.itemgetter(1))
-        return any(
-            start < ready_at(fault)
-            for fault in self.part_faults() if fault["signal"] in CUTS and (
-                self.part_of(fault) != fault["victim"] or
-                (fault["proof"].get("seen") or {}).get("peers"))
-            for start, _ in itertools.islice(
-                without[without.count_up_to(fault["proof"]["sent_us"]):], 1))
-
-    def parts_of(self, victims: Set[str]) -> Set[str]:
-        """Those whose loss can excuse an outage. The tap of one member counts as that member."""
-        named = {self.terms.get("tap_members", {}).get(victim, victim) for victim in victims}
-        members = named & set(self.members)
-        if 0 < len(members) <= self.spare:  # the group has to do without their whole host or site
-            named -= {name for name, part in self.parts.items() if "found" in part}
-        return members | (named - set(self.terms.get("replicated", [])))
-
-    def stalled_in_tap_cut(self) -> bool:
-        """A tap that counts like a relay may in fact carry the traffic of a single member."""
-        return self.spare > 0 and any(
-            min(until, fault.get("restarted_us") or FOREVER) -
-            max(since, fault["proof"]["sent_us"]) > self.limit
-            for fault in self.part_faults()
-            if fault["signal"] in CUTS and self.part_of(fault) not in self.parts
-            for since, until in self.long_outages(fault["proof"]["sent_us"],
-                                                  fault.get("restarted_us") or FOREVER))
-
-    @remembered
-    def victims(self) -> Groups[int, str]:
-        return Groups((one["fault_id"], one["victim"]) for one in self.part_faults())
-
-    def victims_of(self, fault: Fault) -> Set[str]:
-        return set(self.victims()[fault["fault_id"]])
-
-    def splits(self) -> List[Split]:
-        """(from, until, victims, whether the clients are cut too) of each proven cut between its
-        victims and all other parts."""
-        out = {}
-        for fault in self.part_faults():
-            if fault["signal"] in CUTS and fault["victim"] in self.parts and \
-                    not self.unproven(fault):
-                victims = self.victims_of(fault)
-                peers = set(fault["proof"]["seen"].get("peers") or [*self.parts, "(client)"])
-                if set(self.parts) <= victims | peers:
-                    out[fault["fault_id"]] = (fault["proof"]["sent_us"],
-                                              cast(int, fault["restarted_us"]),  # as it is proven
-                                              victims, "(client)" in peers)
-        return list(out.values())
-
-    @remembered
-    def absent_until(self, member: str) -> Callable[[float], float]:
-        return latest_end((one.start, one.absent.get(member, 0)) for one in self.timeline)
-
-    def signed_while_cut_off(self, digest: Digest, splits: Sweep[Split]) -> bool:
-        signed = cast(int, digest.signed)  # only a signed digest is passed
-        cuts = [one[2:] for one in splits.at(digest.sent) if signed <= one[1]]
-        if not cuts:
-            return False
-        groups = collections.defaultdict(set)
-        for member in self.members:
-            if not any(clients and member in victims for victims, clients in cuts) and \
-                    signed >= self.absent_until(member)(digest.sent):
-                groups[tuple(member in victims for victims, _ in cuts)].add(member)
-        answered = next(one for one in digest.requests if one.valid and one.ended == digest.signed)
-        asked = self.endpoint_members.get(answered.coordinator, self.members)
-        return not any(len(self.members) - len(group) <= self.spare and group.intersection(asked)
-                       for group in groups.values())
-
-    def cut_spans(self) -> List[Downtime]:
-        """The victims of a cut are unreachable, unless a quorum is left only without its peers."""
-        def signs_without(names: Set[str]) -> bool:
-            parts = self.parts_of(names)
-            return parts <= set(self.members) and len(parts) <= self.spare
-        out: List[Downtime] = []
-        for _, lines in Groups((fault["fault_id"], fault) for fault in self.part_faults()
-                               if fault["signal"] in CUTS).items():
-            side = {line["victim"] for line in lines}
-            peers = set((lines[0]["proof"].get("seen") or {}).get("peers") or []) - side
-            if peers and "(client)" not in peers and not signs_without(side) and \
-                    signs_without(peers):
-                side = peers
-            out += [(part, lines[0]["proof"]["sent_us"], ready_at(lines[-1]), 0, 0)
-                    for part in self.parts_of(side)]
-        return out
-
-    @remembered
-    def first_moments(self) -> Table[Tuple[object, ...], int]:
-        return Table((tuple(as_key(event[name]) for name in ("fault_id", "name", "moment")),
-                      event["t_us"]) for event in reversed(self.events["fault"]))
-
-    def absence(self, fault: Fault) -> Span:
-        """When the victim is proven unable to run. A supervisor may restart it unseen."""
-        if self.unproven(fault):
-            return 0, 0
-        if fault["signal"] == "SIGSTOP":
-            start = self.first_moments().get((fault["fault_id"], fault["victim"], "stopped"))
-        else:
-            started_by_run = fault["victim"] in self.terms.get("started_by_run", [])
-            start = fault["proof"]["reaped_us"] if started_by_run else None
-        end = fault.get("restarted_us")
-        if start is None or end is None and not stays_down(fault):
-            return 0, 0
-        return start, FOREVER if end is None else end
-
-    def stretches(self) -> List[Stretch]:
-        spans = [(fault["victim"], fault["proof"]["sent_us"], ready_at(fault), *self.absence(fault))
-                 for fault in self.part_faults()
-                 if fault["signal"] not in CUTS and
-                 fault["victim"] in self.parts_of(self.victims_of(fault)) and
-                 (fault["victim"] in self.members or not stays_down(fault))] + self.cut_spans()
-        times = sorted({0, self.end} |
-                       {at for span in spans for at in span[1:] if 0 < at < self.end})
-        out, sweep = [], Sweep((span[1], span[2], span) for span in spans)
-        # There are few sets, and many stretches.
-        shared = functools.lru_cache(maxsize=None)(lambda names: cast("FrozenSet[str]", names))
-        for start, end in zip(times, times[1:]):
-            now = [span for _, until, span in sweep.at(start) if end <= until]
-            down = frozenset(span[0] for span in now)
-            absent = {part: until for part, _, _, since, until in now
-                      if part in self.members and since <= start and end <= until}
-            out.append(Stretch(start, end, shared(down & set(self.members)),
-                               shared(down - set(self.members)), absent))
-        return out
-
-    def reached(self, digest: Digest, until: float) -> List[SignRequest]:
-        """Its requests that left the client before this time, except to a member that was down."""
-        def in_vain(one: SignRequest) -> object:
-            members = self.endpoint_members.get(one.coordinator, [])
-            at = bisect.bisect_right(self.stretch_starts, one.invoked) - 1
-            return at >= 0 and one.invoked < self.timeline[at].end and \
-                self.timeline[at].down.intersection(members)
-        return [one for one in digest.requests if not one.not_sent and one.intent not in GETS and
-                one.invoked < until and not in_vain(one)]
-
-    @remembered
-    def probes(self, name: str) -> List[Tuple[int, int, float]]:
-        """(rule, from its first signal, until its last victim was ready) of each step."""
-        steps = Groups((fault["fault_id"], fault) for fault in self.part_faults()
-                       if fault.get("probe") == name)
-        return [(faults[0]["rule"], min(one["proof"]["sent_us"] for one in faults),
-                 max(map(ready_at, faults))) for _, faults in steps.items()]
-
-    def require_evidence(self, name: str, evidence: Iterable[float],
-                         idle: Iterable[float] = ()) -> None:
-        steps, outcome = self.probes(name), self.outcomes[name]
-        evidence, idle = Sorted(evidence), Sorted(idle)
-        showed = [rule for rule, since, to in steps if evidence.count_between(since, to)]
-        for rule, since, to in steps:
-            if not evidence.count_between(since, to) and \
-                    not (idle.count_between(since, to) and rule in showed):
-                outcome.doubts.append("a probe proved nothing")
-        outcome.exercised = bool(evidence)
-
-    # ---- the invariants, by their names ----
-    def signature_valid(self, outcome: Outcome) -> None:
-        for one in self.requests:
-            success = one.told == "accepted" and one.intent not in GETS
-            if success or one.signature or one.undecodable:
-                outcome.checked += 1
-                if not one.valid:
-                    outcome.violations.append(one.answer_where + ": no valid signature")
-
-    def nonces_of(self, answer: SignedAnswer, commitments: List[str]) -> List[Sequence[object]]:
-        """Without their signs. Those of the signatures come first, in bytes."""
-        nonces = [one[:32] for one in answer.signatures]  # -R has the same x
-        if self.signing["scheme"] == "ed25519":  # here it has another highest bit
-            nonces = [nonce[:31] + bytes([nonce[31] & 0x7F]) for nonce in nonces]
-        return [*nonces, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
-                                  for one in commitments for at in range(0, len(one), 66)})]
-
-    def for_series(self) -> Iterator[Tuple[str, object, str]]:
-        """See Report.signed. Runs of older rules began again at `first_slot`."""
-        for one in (one for one in self.requests if one.valid):
-            slots = [one.slot] if one.slot is not None and self.rules >= CLAIM_RULES else []
-            for used in [*self.nonces_of(one.answer, one.commitments), *slots]:
-                yield one.answer_where, (self.signing["public_key"], used), one.digest
-
-    def nonce_unique(self, outcome: Outcome) -> None:
-        valid = Spool(one for one in self.requests if one.valid)
-        first: Table[Sequence[object], Tuple[bytes, bytes]] = Table()
-        cosigned: Table[Sequence[object], bytes] = Table()  # the first signature with each nonce
-        # There, a retry may be signed by other members.
-        is_multisig = "cosigner_keys" in self.signing.get("real_messages", {})
-        for one in valid:
-            nonces, signing = self.nonces_of(one.answer, one.commitments), \
-                (one.signed, b"" if is_multisig else one.signature[:32])
-            if any(first.setdefault(used, signing) != signing for used in nonces):
-                outcome.violations.append(one.answer_where + ": its nonce was used before")
-            if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
-                outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
-            listed = sum(2 if len(each) == 132 else 1 for each in one.commitments)
-            if self.rules >= CLAIM_RULES and len(nonces) - len(one.answer.signatures) < listed:
-                outcome.doubts.append(one.answer_where + ": it has one commitment twice")
-            given = one.answer.signatures
-            if self.rules >= CLAIM_RULES and len(set(nonces[:len(given)])) < len(set(given)):
-                outcome.doubts.append(one.answer_where + ": two of its signatures share a nonce")
-            # A key, a message and a nonce fix the signature, so a member's retry repeats it.
-            lows = [with_low_s(self.signing["scheme"], each) for each in given if is_multisig]
-            if self.rules >= CLAIM_RULES and any(cosigned.setdefault(used, low) != low
-                                                 for used, low in zip(nonces, lows)):
-                outcome.doubts.append(one.answer_where + ": another signature had its nonce")
-        outcome.checked = len(valid)
-        protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
-        outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
-            all(one.commitments for one in valid)
-        if all(one.digest == valid[0].digest for one in valid):
-            outcome.doubts.append("fewer than two digests were signed")
-        if protocol != "single" and len(self.members) > 1 and self.lacks_commitments(valid):
-            self.claim("member-nonces-unique", "open")
-
-    def lacks_commitments(self, valid: Spool[SignRequest]) -> bool:
-        """A driver reports some, but fewer for one signature than the file allows."""
-        if not any(one.commitments for one in valid):
-            return False
-        least = min(self.threshold, self.signing.get("least_commitments", self.threshold))
-        listed: Table[bytes, None] = Table()  # a retry may come without them
-        for one in valid:
-            if len(one.commitments) >= least:
-                listed.add(one.signature)
-        return any(one.signature not in listed for one in valid)
-
-    @remembered
-    def time_to_sign(self) -> float:
-        times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
-        return 2 * nearest_rank(times, 0.5) if times else FOREVER
-
-    @remembered
-    def direct_endpoints(self) -> Dict[str, List[str]]:
-        """An address that signed while its member could not run is a gateway's."""
-        out = dict(self.endpoint_members)
-        for stretch in (one for one in self.timeline if one.absent):
-            for one in self.sent_in(stretch.start, stretch.end):
-                if one.valid and any(one.ended < stretch.absent.get(member, 0)
-                                     for member in out.get(one.coordinator, [])):
-                    del out[one.coordinator]
-        return out
-
-    @remembered
-    def signed_at(self, endpoint: str) -> Sorted[int]:
-        return Sorted(one.ended for one in self.requests
-                      if one.valid and one.coordinator == endpoint)
-
-    @remembered
-    def signing_endpoints(self) -> Set[str]:
-        return {one.coordinator for one in self.requests if one.valid}
-
-    @remembered
-    def member_returns(self) -> Sorted[float]:
-        return Sorted([0, *(ready_at(one) for one in self.part_faults()
-                            if self.part_of(one) in self.members)])
-
-    def declined(self, request: SignRequest, start: float, until: float) -> bool:
-        """Whether it shows that nothing is signed between these times, below the threshold."""
-        end = min(request.ended, until)
-        names_member = request.ended < until and "member_error" in self.signing and \
-            self.signing["member_error"] in request.problem
-        was_busy = self.rules >= CLAIM_RULES and request.status == 429  # and made no attempt
-        answered = names_member or request.ended < until and not was_busy and is_own_answer(request)
-        if not answered and end - request.invoked < self.time_to_sign():
-            return False
-        if self.rules < CLAIM_RULES:
-            return True
-        signed, returns = self.signed_at(request.coordinator), self.member_returns()
-        waited = self.counted(request.invoked, end) - self.doubtful(request.invoked, end)
-        return (names_member or request.coordinator in self.direct_endpoints()) and \
-            (answered or waited > self.limit) and signed.count_below(until) < len(signed) and \
-            signed.count_between(returns[returns.count_up_to(start) - 1], start) > 0
-
-    def can_be_asked(self, running: Set[str]) -> bool:
-        """One of them has a URL of its own that signs, as a standby's does not."""
-        return any(running.intersection(members) and
-                   self.signed_at(endpoint).count_up_to(self.first_fault())
-                   for endpoint, members in self.direct_endpoints().items())
-
-    def threshold_enforced(self, outcome: Outcome) -> None:
-        evidence: Spool[int] = Spool()
-        at_member: Spool[int] = Spool()
-        idle: List[float] = []
-        for stretch in self.timeline:
-            if len(stretch.absent) <= self.spare:
-                continue
-            until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
-            running = set(self.members) - stretch.down
-            if self.rules >= CLAIM_RULES and not self.can_be_asked(running):
-                idle.append(stretch.start)
-            for digest in self.fresh(stretch.start, stretch.end):
-                declined_at = {one.coordinator for one in self.reached(digest, until)
-                               if self.declined(one, stretch.start, until)}
-                if digest.signed is not None and digest.signed < until:
-                    outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not declined_at or not running or stretch.others:  # a relay may be the reason
-                    continue
-                evidence.append(digest.sent)
-                at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
-        outcome.checked = len(evidence)
-        self.require_evidence("threshold-enforced", evidence, idle)
-        splits = Sweep(self.splits())
-        if any(self.signed_while_cut_off(one, splits) for one in self.wanted
-               if one.signed is not None):
-            outcome.doubts.append("a digest was signed while a cut kept it from a quorum")
-        at_member = Sorted(at_member)
-        asked_member = at_member and all(at_member.count_between(since, to)
-                                         for _, since, to in self.probes("threshold-enforced"))
-        self.endpoint_unknown = self.rules < CLAIM_RULES and \
-            bool(evidence and not outcome.violations and not asked_member)
-
-    def member_rejoins(self, outcome: Outcome) -> None:
-        returns = Sorted((fault for fault in self.part_faults() if
-                          self.part_of(fault) in self.members and not self.unproven(fault)),
-                         key=ready_at)
-        shown, evidence, idle, taken = 0, [], [], 0
-        unshown: Dict[str, List[int]] = collections.defaultdict(list)  # by member
-        killed: Dict[str, int] = {}
-        connected_anew = set()
-        probed_until = latest_end(step[1:] for step in self.probes("member-rejoins"))
-        for i, (start, end, down, others, absent) in enumerate(self.timeline):
-            if others or not len(absent) == len(down) == self.spare:
-                continue
-            for one in returns[taken:returns.count_up_to(start)]:
-                member, sent, taken = self.part_of(one), one["proof"]["sent_us"], taken + 1
-                if not keeps_running(one):  # a pause shows nothing about a restart
-                    killed[member] = max(sent, killed.get(member, sent))
-                if one["signal"] != "SIGSTOP":
-                    connected_anew.add(member)
-                unshown[member] = [at for at in unshown[member] + [sent]
-                                   if at >= killed.get(member, 0)]
-            suspects = {member for member in unshown if unshown[member]} - down
-            reconnected = bool(connected_anew - down)
-            idle += [] if reconnected else [start]
-            if self.next_signature(start) < end:
-                shown += sum(len(unshown.pop(member)) for member in suspects)
-                evidence += [start] if reconnected else []
-            elif suspects and self.waited_too_long(start, end, outcome):
-                outcome.violations.append(", ".join(sorted(suspects)) + " did not sign again")
-                evidence.append(start)
-                if end <= probed_until(start):  # so that quorum-continuity does not report it again
-                    self.timeline[i] = self.timeline[i]._replace(down=down | suspects)
-        outcome.checked = shown + len(outcome.violations)
-        self.require_evidence("member-rejoins", evidence, idle)
-
-    def waited_too_long(self, start: float, end: float, outcome: Outcome) -> bool:
-        requests = Spool(one for digest in self.fresh(start, end)
-                         for one in self.reached(digest, end))
-        since = min((one.invoked for one in requests), default=end)
-        until = min(end, max((one.ended for one in requests), default=start))
-        return self.too_long(since, until, outcome)
-
-    def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
-        """Whether the signer itself is to blame for a time that is longer than the objective."""
-        length = self.counted(since, until)
-        if length <= self.limit:
-            return False
-        if OBSERVED_RECORD in self.archive.files or self.never_worked() or \
-                until - since - self.own_delay(since, until) <= self.limit or \
-                length - self.doubtful(since, until) <= self.limit:
-            outcome.doubts.append("an outage may be the tool's own")
-            return False
-        return True
-
-    def outages(self) -> Iterator[Tuple[int, int]]:
-        """(from, until): how long neither a digest nor any later one was signed,
-        while something was being requested."""
-        out: Spool[Tuple[int, int, bool]] = Spool()
-        winner: Optional[Digest] = None
-        waited = 0
-        for digest in (one for one in reversed(self.wanted) if one.purpose != "first"):
-            if digest.signed is not None and (winner is None or
-                                              digest.signed <= cast(int, winner.signed)):
-                winner, waited, until = digest, 0, digest.signed
-            else:
-                waited = max(waited, digest.until)
-                until = cast(int, winner.signed) if winner and waited >= winner.sent else waited
-            while out and out[-1][1] <= until and not (out[-1][2] and winner):
-                out.drop_last()  # it lies within this one
-            out.append((digest.sent, until, winner is None))
-        return (one[:2] for one in reversed(out))
-
-    @remembered
-    def outage_index(self) -> Tuple[Sorted[Tuple[int, int]], Sorted[int]]:
-        long = Sorted((one for one in self.outages() if one[1] - one[0] > self.limit), first_of)
-        return long, Sorted(itertools.accumulate((until for _, until in long), max))
-
-    def long_outages(self, start: float, end: float) -> Iterator[Span]:
-        """The outages beyond the objective, from the first to the last that touches this time."""
-        long, latest_ends = self.outage_index()
-        return long[latest_ends.count_below(start):long.count_up_to(end)]
-
-    def able_to_sign(self) -> List[Span]:
-        out: List[Span] = []
-        for stretch in self.timeline:
-            if stretch.others or len(stretch.down) > self.spare:
-                continue
-            joined = out and out[-1][1] == stretch.start
-            out.append((out.pop()[0] if joined else stretch.start, stretch.end))
-        return out
-
-    def own_delay(self, start: float, end: float) -> int:
-        """A line about late turns is written after them."""
-        after = [late for at, late in self.late if end <= at <= end + 5_000_000][:1]
-        return max([late for at, late in self.late if start <= at < end] + after, default=0)
-
-    def quorum_continuity(self, outcome: Outcome) -> None:
-        for start, end in self.able_to_sign():
-            outcome.checked += self.wanted.count_below(end) - self.wanted.count_below(start)
-            first_request = next(self.invoked.between(start, FOREVER), FOREVER)
-            reported: float = 0
-            for since, until in self.long_outages(start, end):
-                since, until = since if since >= start else first_request, min(until, end)
-                if since >= reported and self.too_long(since, until, outcome):
-                    outcome.violations.append("no signature for %d ms" % ((until - since) // 1000))
-                    reported = until
-            if end < self.end and self.is_cut_short(start, end):
-                outcome.doubts.append("a fault took the quorum before signing had resumed")
-        self.require_signing_after_faults(outcome)
-        if self.waited_for_a_member():
-            outcome.doubts.append("nothing was signed until a member returned")
-        if self.is_quorum_unclear() or self.stalled_in_tap_cut():
-            outcome.doubts.append("a partial cut may have left a quorum")
-        if self.many_unsigned():
-            outcome.doubts.append("too many digests were never signed")
-
-    def has_other_runs(self) -> bool:
-        """Whether it is a sequence of an exploration, which writes its files as JSON."""
-        if "sequence" not in self.terms or self.rules < CLAIM_RULES:
-            return "sequence" in self.terms
-        try:
-            tags = self.archive.json("experiment.yaml").get("tags", [])
-        except Unreadable:
-            return False
-        return len(tags) == 2 and tags[0].startswith("explore:") and \
-            bool(tags[1].startswith("explore-run:"))
-
-    def waited_for_a_member(self) -> bool:
-        """A quick restart ends an outage in time even in a group without failover."""
-        least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
-        able_until = latest_end(able)
-        for fault in self.part_faults():
-            since, until = gone_at(fault), ready_at(fault) - 100_000  # readiness is seen late
-            if self.part_of(fault) not in self.members:
-                continue
-            seen = fault["proof"].get("seen") or {}
-            if "container_id" in seen:  # both times may be late
-                down_until = seen.get("down_until_us")
-                if self.rules >= CLAIM_RULES and isinstance(down_until, int) and \
-                        self.next_signature(since) < min(down_until, until):
-                    shown.append(self.part_of(fault))
-                if not self.has_other_runs() and any(
-                        min(self.next_signature(one.sent), able_until(one.sent), until) - one.sent >
-                        least for one in self.fresh(fault["proof"]["sent_us"], until)):
-                    awaited.append(self.part_of(fault))
-                continue
-            if self.next_signature(since) < until:
-                shown.append(self.part_of(fault))
-            if until <= able_until(since) and \
-                    any(until - first.sent > least for first in self.first_fresh(since, until)):
-                awaited.append(self.part_of(fault))
-        return self.spare > 0 and bool(set(awaited) - set(shown))
-
-    def many_unsigned(self) -> bool:
-        """More than one in 100 digests of the load, or one in 20 heartbeats, without an excuse."""
-        neglected = self.neglected()
-        lost = collections.Counter(one.purpose for one in neglected)
-        due = lost + collections.Counter(one.purpose for one in self.wanted
-                                         if one.signed is not None and not one.replaced)
-        return lost[""] * 100 > due[""] or \
-            lost["heartbeat"] > 1 and lost["heartbeat"] * 20 > due["heartbeat"]
-
-    def unsettled(self) -> List[Span]:
-        """From each fault, and each return of a part, until the next fresh signature."""
-        fired = self.fired()
-        out: List[Span] = [(one["proof"]["sent_us"], self.next_signature(gone_at(one)))
-                           for one in fired]
-        return out + [(ready_at(one) - 100_000, self.next_signature(ready_at(one))) for one in fired
-                      if one.get("ready_us") is not None]
-
-    def neglected(self) -> Spool[Digest]:
-        """The digests that were never signed, although no fault explains it."""
-        unsettled, enough = self.unsettled(), max(250_000, self.time_to_sign())
-        out: Spool[Digest] = Spool()
-        able_until, unsettled_until = latest_end(self.able_to_sign()), latest_end(unsettled)
-        changes = Sorted(start for start, _ in unsettled)
-
-        def is_calm(request: SignRequest) -> bool:
-            since, until = request.invoked, min(request.ended, request.invoked + enough)
-            return until <= able_until(since) and since >= unsettled_until(until)
-        for digest in self.wanted:
-            if digest.signed is not None or digest.replaced:
-                continue
-            calm = [one.invoked for one in self.reached(digest, self.end - self.limit)
-                    if is_calm(one)]
-            overtaken = digest.slot is not None and digest.requests[-1].next_sent <= digest.until
-            if digest.refused:  # it may refuse to repeat work that a fault interrupted
-                counts = not overtaken and len(calm) == len(digest.requests)
-            else:  # after a change, the objective allows errors for a time
-                counts = any(digest.until - at > self.limit or not overtaken and
-                             not changes.count_between(at - self.limit, at) for at in calm)
-            out += [digest] * counts
-        return out
-
-    @remembered
-    def changes(self) -> Sorted[float]:
-        return Sorted(at for fault in self.fired() for at in (gone_at(fault), ready_at(fault)))
-
-    def is_cut_short(self, start: float, end: float) -> bool:
-        """A fault that takes the quorum at `end` may also restart a group that hung."""
-        least = max(self.limit // 4, self.time_to_sign())
-        changes = self.changes().between(start, end)
-        return any(end - first.sent > least and self.next_signature(at) >= end
-                   for at in changes for first in self.first_fresh(at, end))
-
-    def require_signing_after_faults(self, outcome: Outcome) -> None:
-        lost = FOREVER  # from when on too few members were up for the rest of the run
-        for stretch in reversed(self.timeline):
-            if len(stretch.down) <= self.spare:
-                break
-            lost = stretch.start
-        last = Spool(one.purpose for one in itertools.takewhile(
-            lambda one: one.signed is None and one.purpose != "first", reversed(self.wanted)))
-        # A heartbeat is sent once, so the last few may just have gone to members that are down.
-        if lost == FOREVER and (len(last) >= len(self.members) or set(last) - {"heartbeat"}):
-            outcome.doubts.append("the run ended during an outage")
-        fired = self.fired()
-        took_quorum = {fault["fault_id"] for fault in fired if fault["proof"]["sent_us"] >= lost}
-        for fault in fired:
-            if fault["fault_id"] not in took_quorum and \
-                    self.next_signature(gone_at(fault)) == FOREVER:
-                outcome.doubts.append("nothing was signed after fault %d" % fault["fault_id"])
-
-    def one_signature_per_slot(self, outcome: Outcome) -> None:
-        first: Table[object, Digest] = Table()
-        for digest in self.wanted:
-            if digest.slot is None or digest.signed is None:
-                continue
-            if first.setdefault(digest.slot, digest) is not digest:
-                outcome.violations.append(digest.where + ": its slot was signed before")
-            if len({one.signed for one in digest.requests if one.valid}) > 1:
-                outcome.violations.append(digest.where + ": a retry got another message signed")
-            if self.earlier.get(digest.slot, digest.hex) != digest.hex:
-                outcome.violations.append(digest.where + ": an earlier run had its slot signed")
-        outcome.checked = len(outcome.violations)
-        outcome.exercised = self.signing["conflicting_slots"]
-        if not outcome.exercised:
-            return
-        refusals = Spool((first[digest.slot].sent, one.ended) for digest in self.digests
-                         if digest.refused and digest.slot in first
-                         for one in digest.requests if one.told == "refused")
-        outcome.checked += len(refusals)
-        kills = Spool(fault for fault in self.part_faults() if fault["victim"] in self.members and
-                      not keeps_running(fault) and not self.unproven(fault))
-        last_refusal = latest_end(refusals)
-        if not refusals or kills and not any(
-                last_refusal(fault["proof"]["sent_us"]) >=
-                (self.rules >= CLAIM_RULES and fault.get("ready_us") or gone_at(fault))
-                for fault in kills):
-            outcome.doubts.append("no conflicting request was refused across a kill")
-        if self.has_skipped_earlier_slot():
-            outcome.doubts.append("the last slot of the run before was not refused")
-        restarts = Groups((one["fault_id"], one) for one in kills if self.rules >= CLAIM_RULES and
-                          not one.get("probe") and one.get("ready_us") is not None)
-        each = (MemberRestart(faults, self.started_at(faults), FOREVER)
-                for _, faults in restarts.items())
-        order = Sorted((min(map(gone_at, faults)), key) for key, faults in restarts.items())
-        several = map(self.as_one_restart, overlapping_kills(restarts[key] for _, key in order))
-        if not all(self.remembers_last_slot(*one) for one in itertools.chain(each, several)
-                   if len({fault["victim"] for fault in one.kills}) >=
-                   max(self.threshold, self.spare + 1)):
-            outcome.doubts.append("a new slot was signed before the last one was refused")
-        if self.rules >= CLAIM_RULES and self.threshold <= self.spare:
-            outcome.doubts += itertools.islice(self.new_leader_doubts(), 1)
-
-    def new_leader_doubts(self) -> Iterator[str]:
-        """For a signer with two quorums that share no member."""
-        hit = Spool((self.part_of(one), one) for one in self.part_faults()
-                    if self.part_of(one) in self.members)
-        takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, self.spare,
-                              self.endpoint_members)
-        yield from takeovers.doubts(hit)
-        load = (one.invoked for one in self.requests if not one.is_conflict_or_first)
-        yield from failback_doubts(
-            takeovers, hit, self.end, self.terms.get("started_by_run", []),
-            ProbeTimes(step[1:] for step in self.probes("threshold-enforced")),
-            list(itertools.islice(load, 1)) if self.follows_signed_slot() else [])
-        if takeovers.has_hit_conflict(reached_points(self.fired())):
-            yield "a fault at a point may have interrupted a refusal and no signature"
-
-    def follows_signed_slot(self) -> bool:
-        """A later run of a series begins with a conflict for the highest slot of the run before."""
-        return self.rules >= CLAIM_RULES and self.follows_a_run and \
-            any(one.is_conflict for one in itertools.islice(self.requests, 1))
-
-    def has_skipped_earlier_slot(self) -> bool:
-        """It must be refused before any new slot is sent, and again just before the first
-        signature. With separate quorums, so must the highest slot before each later one."""
-        if not self.follows_signed_slot():
-            return False
-        refused: Dict[str, float] = {}  # by URL, since its last new slot
-        retried: Set[str] = set()  # such a URL gets further conflicts after a refusal
-        has_refused = has_signed = False
-        for one in itertools.takewhile(lambda one: one.is_conflict_or_first, self.requests):
-            if one.is_conflict:
-                if one.coordinator not in retried:
-                    refused.pop(one.coordinator, None)
-                if one.told == "refused":
-                    refused.setdefault(one.coordinator, one.ended)
-                    has_refused = True
-                continue
-            retried.add(one.coordinator)
-            is_tested = refused.pop(one.coordinator, FOREVER) <= one.invoked
-            if not has_refused or one.valid and not is_tested:
-                return True
-            has_signed = has_signed or one.valid
-            if has_signed and self.threshold > self.spare:
-                break
-        return not has_signed
-
-    @remembered
-    def slot_progress(self) -> Sorted[Tuple[int, int, int]]:
-        """Of each request that got a slot signed: the latest answer and the highest slot up to it,
-        and when it was sent."""
-        return Sorted(itertools.accumulate(
-            ((one.ended, one.slot, one.invoked) for one in self.requests
-             if one.valid and one.slot is not None),
-            lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
-
-    @remembered
-    def slots_asked(self) -> Sorted[Tuple[int, int]]:
-        """Of each request with a slot: the highest slot up to it, and when it was sent."""
-        return Sorted(itertools.accumulate(
-            ((one.slot, one.invoked) for one in self.requests if one.slot is not None),
-            lambda past, one: (max(past[0], one[0]), one[1])), first_of)
-
-    def started_at(self, kills: List[Fault]) -> int:
-        """The first of their victims, at the earliest."""
-        own = self.terms.get("started_by_run", [])
-        return min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
-                   for one in kills)
-
-    def as_one_restart(self, faults: List[List[Fault]]) -> MemberRestart:
-        """Without the members that were started only after signing had resumed."""
-        since = max(min(map(self.started_at, faults)), min(map(gone_at, faults[-1])))
-        steps = self.slot_progress()
-        at = steps.count_below(since)
-        resumed = steps[at][0] if at < len(steps) else FOREVER
-        return MemberRestart(
-            [one for kills in faults if self.started_at(kills) <= resumed for one in kills], since,
-            min((start for start in map(self.started_at, faults) if start > resumed),
-                default=FOREVER))
-
-    def remembers_last_slot(self, restarted: List[Fault], since: int, until: float) -> bool:
-        """Each URL refused it before these members signed again, and not while all was refused."""
-        steps = self.slot_progress()
-        at, ready = steps.count_below(since), min(map(ready_at, restarted))
-        gone, faults = max(map(gone_at, restarted)), self.times_of_faults().starts
-        later = bisect.bisect_right(faults, gone)
-        signing = {name for name in self.signing_endpoints() if self.signed_at(name).count_between(
-            since, min(until, faults[later] if later < len(faults) else FOREVER))}
-        refused: Dict[str, int] = {}  # by endpoint
-        if at == 0:
-            return False
-        last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
-        stop = min(one["proof"]["sent_us"] for one in restarted), gone
-        asked = self.slots_asked()
-        earliest = asked[asked.count_below(last_slot)][1]
-        if len({one["victim"] for one in restarted}) == len(self.members) and any(
-                one.slot is not None and one.slot >= last_slot and not one.is_conflict and
-                one.coordinator not in self.endpoint_members and may_be_queued(one, *stop)
-                for one in self.sent_in(earliest, gone)):
-            return False  # a gateway may have kept it for them
-        for one in self.sent_in(gone, moved_on):
-            if one.told != "refused" or one.ended > moved_on or one.slot is None:
-                continue
-            if one.slot > last_slot and not one.is_conflict:
-                since = max(since, one.invoked)
-            elif one.slot == last_slot and one.is_conflict and \
-                    (one.status not in (502, 503, 504) or one.ended >= ready):
-                refused[one.coordinator] = max(refused.get(one.coordinator, 0), one.ended)
-        in_order = {name for name, when in refused.items() if when >= since}
-        return bool(in_order) and signing <= in_order
-
-    def parts_return(self, outcome: Outcome) -> None:
-        outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
-                              for fault in self.faults)
-        outcome.exercised = outcome.checked > 0
-        outcome.violations += [part + " was not back in time" for part in self.overdue]
-        outcome.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
-        outcome.doubts += [part + " did not recover" for part in self.not_back]
-        for fault in self.faults:
-            within = self.unproven_return(fault)
-            if within is not None and \
-                    self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
-                outcome.doubts.append("nothing was signed within the objective of a part")
-
-    # ---- latency ----
-    def waits(self) -> Iterator[Tuple[int, int, bool]]:
-        """(intended start, end, unanswered) of each request of the load."""
-        load = itertools.chain(((one.requests[0].intended, one.signed) for one in self.wanted
-                                if not one.purpose and not one.replaced),
-                               ((due, None) for due in self.skipped))
-        return ((due, max(due, self.end) if signed is None else signed, signed is None)
-                for due, signed in load)
-
-    def by_phase(self, waits: Iterable[Tuple[int, int, bool]],
-                 counted: Callable[[int, int], float] = lambda start, end: end - start
-                 ) -> Dict[str, Sorted[float]]:
-        out: Dict[str, Spool[float]] = {"undisturbed": Spool(), "disturbed": Spool()}
-        for start, end, _ in waits:
-            if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
-                disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
-                out["disturbed" if disturbed else "undisturbed"].append(counted(start, end) / 1000)
-        return {phase: Sorted(values) for phase, values in out.items()}
-
-    def latency(self, start: int, end: int) -> float:
-        return end - start - self.held(start, end) - \
-            sum(until - since for since, until in self.kept_down.within(start, end))
-
-    def counted_p99(self, counted: Callable[[int, int], float]) -> Optional[float]:
-        """Of the worse phase, outside threshold probes. None without any request."""
-        probed_until = latest_end((since, self.next_signature(ready))
-                                  for _, since, ready in self.probes("threshold-enforced"))
-        phases = self.by_phase(((start, end, open_) for start, end, open_ in self.waits()
-                                if start >= probed_until(start if open_ else end)), counted)
-        return max((nearest_rank(values, 0.99) for values in phases.values() if values),
-                   default=None)
-
-    def weigh_latency(self) -> None:
-        own = max((late for _, late in self.late), default=0)
-        if own > self.limit:
-            self.doubts.append("the load generator fell behind")
-        objective = self.signing["p99_ms"]
-        if objective is None:
-            return
-        p99 = self.counted_p99(self.latency)
-        if p99 is not None and p99 <= objective:
-            return
-        unstalled = self.counted_p99(lambda start, end: self.latency(start, end) -
-                                     self.doubtful(start, end))
-        own = max([own] + [to - since for since, to in self.pauses])
-        self.p99_missed = (unstalled or 0) - own / 1000 > objective and own <= self.limit and \
-            OBSERVED_RECORD not in self.archive.files and not self.never_worked()
-        if not self.p99_missed:
-            self.doubts.append("the objective p99_ms was not shown to be met")
-
-    def violations(self) -> List[str]:
-        return ["%s: %s" % (name, what) for name, outcome in self.outcomes.items()
-                for what in outcome.violations[:MOST_LISTED]] + \
-            ["p99_ms: the objective was missed"] * self.p99_missed
-
-
-# ---- verifier/signing_verdict.py -----------------------------------------------------------------
-# Compares the verdict of a signing run with what its records give.
-
-def check_signing_figures(signer: Signer, report: Report, verdict: Verdict) -> None:
-    counted = Spool((one.signed is not None, one.refused) for one in signer.wanted
-                    if one.purpose != "conflict" and not one.replaced)
-    signed, refused = (sum(one[i] for one in counted) for i in range(2))
-    check_counts(signer, report, verdict, "signatures",
-                 [len(counted), signed, signed, refused, len(counted) - signed - refused])
-    for phase, values in signer.by_phase(signer.waits()).items():
-        stated = verdict["latency_ms"]["withdrawal"][phase]
-        counts = [stated["n"], sum(count for _, count in verdict["latency_histogram_us"][phase])]
-        exact = {name: max(0, nearest_rank(values, share))
-                 for name, share in (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("max", 1))}
-        # A histogram's quantile is at most 1/1024 above the exact one.
-        if counts != [len(values)] * 2 or any(
-                not -1e-6 <= stated[name] - due <= due / 1024 + 1e-6
-                for name, due in exact.items()):
-            report.find("verdict.json: its %s latencies are not those of the records" % phase)
-
-
-def result_of_signer(signer: Signer) -> Tuple[str, List[str]]:
-    """(result, why) by the rules that this file checks."""
-    if signer.violations():
-        return "fail", signer.violations()
-    return "inconclusive" if signer.doubts else "pass", list(signer.doubts[:MOST_LISTED])
-
-
-def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
-    """The verdict on a user's own signer, derived again."""
-    signer, report.kind_of_rules = Signer(archive, report.rules).judge(), "signing"
-    if report.rules < CURRENT_RULES:
-        today = result_of_signer(Signer(archive).judge())
-        if today[0] not in (result_of_signer(signer)[0], verdict["verdict"]):
-            report.today = today
-    stated = {one["id"]: one for one in verdict["invariants"]}
-    if sorted(one["id"] for one in verdict["invariants"]) != sorted(SIGNING_INVARIANTS):
-        return report.find("verdict.json: it does not list the invariants of its workload")
-    check_ending(signer, report, verdict)
-    for name, outcome in signer.outcomes.items() if signer.whole else []:
-        claimed = (stated[name]["status"], stated[name]["checked"])
-        if claimed != (outcome.status, outcome.checked):
-            report.find("verdict.json: %s is %s with %s checked, but the records give %s with %d" %
-                        (name, *claimed, outcome.status, outcome.checked))
-    if signer.whole:
-        check_signing_figures(signer, report, verdict)
-        report.signed = signer.for_series()
-        limits = [one["code"] for one in verdict["coverage"]["limits"]]
-        if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
-            report.find("verdict.json: its coverage and the records disagree on whether a running "
-                        "member was asked below the threshold")
-    violations = signer.violations()
-    if report.rules >= CLAIM_RULES:
-        report.unchecked.append("whether each URL signs as often after a recovery as before")
-        if signer.threshold > 1:
-            report.unchecked.append("threshold-of-every-member: which members were asked below the "
-                                    "threshold, with dead and with silent peers")
+def signatures_in(answer: Record) -> List[bytes]:
+    return [bytes.fromhex(answer.get("signature") or ""), *hex_list(answer, "cosignatures")]
+
+
+class Signer:
+    """The keys under test, and what they have signed so far."""
+
+    def __init__(self, archive: Archive, terms: Record) -> None:
+        self.terms, self.messages = terms, terms.get("real_messages") or {}
+        self.cosigners = self.messages.get("cosigner_keys", [])
+        self.keys = {key: signature_check(terms["scheme"], bytes.fromhex(key))
+                     for key in (terms["public_key"], *self.cosigners)}
+        self.window = window_for(archive.files["history.ndjson"][1])
+        self.first: Table[object, Tuple[bytes, bytes]] = Table()  # the use of each nonce and slot
+        self.earlier: Table[object, bytes] = Table()  # their digests in earlier runs
         if EARLIER_RECORD in archive.files:
-            report.unchecked.append("its nonces and slots against earlier runs that were not "
-                                    "verified with it")
-        violations += ["success_percent: the verdict says that the objective was missed"
-                       for claim in verdict["claims"] if "success_percent" in signer.signing and
-                       (claim["id"], claim["state"]) == ("service-recovers", "violated")]
-    check_result(signer, report, verdict, violations)
-    report.count("signatures that verify under the test key",
-                 sum(one.valid for one in signer.requests))
-    return None
+            for line in counted_records(archive, EARLIER_RECORD, "roulette-signatures"):
+                if line["record"] != "totals":
+                    self.take_earlier(line, digest_of_preimage(line), line.get("slot"))
+
+    def take_earlier(self, line: Record, digest: bytes, slot: Optional[int]) -> None:
+        if self.signed_message(line, digest, slot) is None:
+            raise ValueError("not a valid signature")
+        for used in [*self.nonces_of(line), slot]:
+            self.earlier.setdefault(used, digest)
+
+    def signed_message(self, answer: Record, digest: bytes, slot: Optional[int]) -> Optional[bytes]:
+        """What enough keys have signed for this request. None if the answer is not valid."""
+        message = bytes.fromhex(answer.get("message") or "")
+        signed = message_input(self.messages, message) if self.messages else digest
+        signers = {next((key for key, verifies in self.keys.items()
+                         if len(one) == 64 and verifies(signed, one, self.window)), None)
+                   for one in signatures_in(answer)}
+        if None in signers or self.cosigners and len(signers) < self.terms["threshold"]:
+            return None
+        bound = not self.messages or is_bound(self.messages, message, hex_list(answer, "inner"),
+                                              digest, slot)
+        return signed if bound else None
+
+    def nonces_of(self, answer: Record) -> List[object]:
+        """Of its signatures and of its members' commitments, without their signs."""
+        nonces = [one[:32] for one in signatures_in(answer)]  # -R has the same x
+        if self.terms["scheme"] == "ed25519":  # here it has another highest bit
+            nonces = [nonce[:31] + bytes([nonce[31] & 0x7F]) for nonce in nonces]
+        commitments = (answer.get("commitments") or "").lower().split(",")
+        return [*nonces, *(one[at + 2:at + 66] if len(one) in (66, 132) else one
+                           for one in commitments for at in range(0, len(one), 66))]
+
+    def reuses(self, answer: Record, digest: bytes, slot: Optional[int],
+               signed: bytes) -> Iterator[Violation]:
+        """A retry may repeat a signature. In a multisig, other members may sign the retry."""
+        use = (signed, b"" if self.cosigners else signatures_in(answer)[0][:32])
+        nonces = self.nonces_of(answer)
+        if [one for one in nonces if self.first.setdefault(one, use) != use]:
+            yield "nonce-unique", "its nonce was used before"
+        if any(self.earlier.get(one, digest) != digest for one in nonces):
+            yield "nonce-unique", "an earlier run had its nonce"
+        if slot is not None and self.first.setdefault(slot, (signed, digest)) != (signed, digest):
+            yield "one-signature-per-slot", "its slot was signed before"
+        if slot is not None and self.earlier.get(slot, digest) != digest:
+            yield "one-signature-per-slot", "an earlier run had its slot signed"
 
 
-# ---- verifier/workloads.py -----------------------------------------------------------------------
-# Selects the workload of a run on a user's own system.
-
-def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None:
-    written = archive.read("experiment.yaml").decode("utf-8")
-    if not re.search(r"(^ *(- +)?|[{,]\s*)[\"']?system[\"']? *:", written, flags=re.M):
-        return report.find("environment.json describes a user's system, but experiment.yaml does "
-                           "not")
-    if IDENTITY in archive.files:
-        report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
-    terms = archive.json("environment.json")["terms"]
-    for kind in dict(terms.get("part_kinds", {})).values():  # the built-in kinds are not named
-        raise LaterRules("this file does not have the kind of target `%s`: use the program that "
-                         "made the run" % kind)
-    if "workload" in terms:  # the terms of payments and of signing have no name
-        raise LaterRules("this file does not have the workload `%s`: use the program that made the "
-                         "run" % terms["workload"])
-    if "signing" in terms:
-        return check_signer(archive, report, verdict)
-    if "chain_driver" in terms:
-        return check_listed_system(archive, report, verdict)
-    return check_system(archive, report, verdict)
-
-
-# ---- verifier/run_verdict.py ---------------------------------------------------------------------
-# Compares the verdict of a run with what its records give.
-HERE = ["no-duplicate-payment", "no-lost-withdrawal", "no-partial-transaction",
-        "idempotency-key-respected", "no-conflicting-signature", "share-has-its-record",
-        "nonce-never-reused", "signing-policy-respected", "books-balance", "chain-matches-ledger"]
-ELSEWHERE = ["quorum-continuity", "safe-refusal", "orderly-stop-finishes", "ledger-replicas-agree",
-             "limits-respected"]
-INVARIANTS = HERE + ELSEWHERE
+def signing_violations(archive: Archive, terms: Record, report: Report) -> Iterator[Violation]:
+    signer, valid = Signer(archive, terms), 0
+    asked: Table[str, Tuple[bytes, Optional[int]]] = Table()  # the digest and the slot of each key
+    uses: Table[Tuple[object, bytes], str] = Table()  # where a nonce or slot signed a digest
+    continues_slots = archive.json("journal.json")["version"] >= 4  # older runs began anew
+    for line in history(archive):
+        if line["type"] == "key":
+            asked[line["key"]] = (digest_of_preimage(line), line.get("slot"))
+            if asked[line["key"]][0].hex() != line["digest"]:
+                raise ValueError("the digest is not the tagged hash of its preimage")
+        elif line.get("signature") or line.get("undecodable") or \
+                line.get("told") == "accepted" and line["intent"] not in GETS:
+            (digest, slot), where = asked[line["key"]], archive.where
+            signed = signer.signed_message(line, digest, slot)
+            if signed is None:
+                yield "signature-valid", "signature-valid: %s: no valid signature" % where
+                continue
+            valid += 1
+            for claim, what in signer.reuses(line, digest, slot, signed):
+                yield claim, "%s: %s: %s" % (claim, where, what)
+            for used in signer.nonces_of(line) + [slot] * (continues_slots and slot is not None):
+                uses[used, digest] = where
+    report.signed = ((where, (terms["public_key"], used), digest)
+                     for (used, digest), where in uses.items())
+    report.count("signatures that verify under the test key", valid)
 
 
-def check_weights(run, report, verdict):
-    """What a verdict may say at all, given its own invariants and the run's own end."""
-    word, failed = verdict["verdict"], [one["id"] for one in verdict["invariants"]
-                                        if one["status"] == "fail"]
-    if word not in ("pass", "fail", "inconclusive"):
-        return report.find("verdict.json: %r is not a valid verdict" % word)
-    due = INVARIANTS + (INTERACTIVE_INVARIANTS if run.interactive else [])
-    if sorted(one["id"] for one in verdict["invariants"]) != sorted(due):
-        report.find("verdict.json: it does not list the %d invariants of the built-in cluster"
-                    % len(due))
-    for one in verdict["invariants"]:
-        if one["status"] not in ("pass", "fail", "inconclusive", "not-exercised"):
-            report.find("verdict.json: %s has an invalid status: %r" % (one["id"], one["status"]))
-    if failed and word != "fail":
-        report.find("verdict.json: %s, though %s failed" % (word, ", ".join(failed)))
-    if word == "pass" and verdict["reasons"]:
-        report.find("verdict.json: pass, with reasons against it")
-    if word != "pass" and not verdict["reasons"]:
-        report.find("verdict.json: %s without a reason" % word)
-    if word == "pass" and not run.defects["journal.json"]:
-        for what, bad in (("was interrupted", run.interrupted),
-                          ("had an unexpected process exit", run.journal["unasked_exits"]),
-                          ("had a shutdown step that failed", run.journal["problems"])):
-            if bad:
-                report.find("verdict.json: pass, but the run " + what + " (journal.json)")
-    lost = {fault["victim"] for fault in run.faults
-            if fault.get("fired") and fault["recover"] == "none"}
-    for replica in run.replicas:
-        if word == "pass" and not replica.closed and replica.name not in lost:
-            report.find("verdict.json: pass, but %s did not apply EndOfRun" % replica.name)
-    load, depth = verdict["load"], run.settle_depth()
-    if not run.defects["history"] and not run.defects["chain"]:
-        settled = sum(any(one.amount == run.keys[name].amount and run.depth(one.height) >= depth
-                          for one in paid) for name, paid in run.payments().items())
-        if [load["requested"], load["settled"]] != [len(run.keys), settled]:
-            report.find("verdict.json: it counts %s withdrawals settled of %s, the records %d of "
-                        "%d" % (load["settled"], load["requested"], settled, len(run.keys)))
-    return None
+# ---- verifier/cluster.py -------------------------------------------------------------------------
+# The built-in cluster pays each order once and in full, with valid signatures and unique nonces.
+#
+# It signs only one transaction for a withdrawal or a coin.
+EXPECTS_DUPLICATE = re.compile(rb"""(?m)^(?:[^#\n]*[{,])? *["']?expect["']?: *["']?duplicate\b""")
+Coins = Table[str, Tuple[int, bytes]]  # the amount and the script, by outpoint
 
 
-def check_identity(archive, report, run):
+class Wallet:
+    """The cluster's key, as the first signer's journal names it."""
+
+    def __init__(self, archive: Archive) -> None:
+        first = next(archive.records("state/signer-0.ndjson", "roulette-signer-journal"), {})
+        key = bytes.fromhex(first["threshold_key"])
+        self.ecdsa = archive.json("environment.json")["scheme"] in ("hsm", "dkls")
+        self.key = key if self.ecdsa else taproot_output(key)
+        curve = Curve(decompress(key if self.ecdsa else b"\2" + self.key))
+        self.verifies = curve.ecdsa if self.ecdsa else curve.bip340
+        self.window = window_for(archive.files["history.ndjson"][1])
+
+    def has_signed(self, tx: Transaction, listed: Record, coins: Coins) -> bool:
+        """A coin that never reached the chain is taken as the record lists it."""
+        spent = [coins.get(one[0], (told["amount_sat"], bytes.fromhex(told["script"])))
+                 for one, told in zip(tx.inputs, listed["prevouts"])]
+        hashes = tx.segwit_sighashes(spent) if self.ecdsa else tx.taproot_sighashes(spent)
+        signatures = [one[0][:-1] for one in tx.witness if one[1:] == [self.key]] if self.ecdsa \
+            else [one[0] for one in tx.witness if len(one) == 1]
+        return len(hashes) == len(signatures) == len(tx.inputs) and all(
+            self.verifies(*pair, self.window) for pair in zip(hashes, signatures))
+
+
+def check_identity(archive: Archive, report: Report) -> None:
     """The cluster's own signature, under the key that its coins were spent with."""
     if IDENTITY not in archive.files:
-        if run.scheme == "hsm":  # a key in a token signs payments only
+        if archive.json("environment.json")["scheme"] == "hsm":  # a token signs payments only
             return report.unchecked.append("the cluster's own signature: there is none")
         return report.find(IDENTITY + ": missing: the run was not signed with the cluster's own "
                            "key")
-    if run.defects["journals"]:
-        return report.find("%s: no record names the wallet's key" % IDENTITY)
-    opened = open_envelope(archive.read(IDENTITY))
+    wallet, opened = Wallet(archive), open_envelope(archive.read(IDENTITY))
     if isinstance(opened, str):
         return report.find("%s: %s" % (IDENTITY, opened))
     payload, signatures = opened
@@ -8408,56 +2163,191 @@ def check_identity(archive, report, run):
     if payload != pretty(due).encode():
         return report.find(IDENTITY + ": it was made for another journal.json or verdict.json")
     message = tagged_hash("quorum-roulette/run-identity", pre_authentication(payload))
-    form, verifies = ("ECDSA:", run.curve.ecdsa) if run.ecdsa else ("BIP340:", run.curve.bip340)
-    if [one for one, _ in signatures] != [form + run.wallet_key.hex()] or \
-            not verifies(message, signatures[0][1]):
+    name = ("ECDSA:" if wallet.ecdsa else "BIP340:") + wallet.key.hex()
+    if [one for one, _ in signatures] != [name] or \
+            not wallet.verifies(message, signatures[0][1], wallet.window):
         return report.find(IDENTITY + ": not the signature of the key that the coins were spent "
                            "with")
     return report.count("signature of the cluster's own key over journal.json and verdict.json")
 
 
-def check_run(archive, report, verdict):
-    report.own_system = "terms" in archive.json("environment.json")
+def mined_transactions(archive: Archive, report: Report) -> Iterator[Transaction]:
+    """The blocks form one chain, from regtest's genesis block to the tip that the tool saw."""
+    seen = [event["hash"] for event in
+            archive.records("events.ndjson", "roulette-events", containing=b'"export"')
+            if event["event"] == "node_height" and event.get("why") == "export"]
+    tip = "00" * 32
+    for height, line in enumerate(archive.records("state/chain.ndjson", "roulette-chain")):
+        block = Block(bytes.fromhex(line["hex"]))
+        if (block.hash, block.prev, height) != (line["hash"], tip, line["height"]):
+            raise ValueError("the block does not continue the block before it")
+        if height == 0 and block.hash != REGTEST_GENESIS:
+            raise ValueError("block 0 is not the genesis block of regtest")
+        if block.defect():
+            raise ValueError("the block " + block.defect())
+        report.count("blocks from the genesis block on")
+        tip = block.hash
+        yield from block.transactions
+    if [tip] != seen[-1:]:
+        raise ValueError("it does not end with the tip that the tool saw")
+
+
+def no_duplicate_payment(archive: Archive, report: Report, coins: Coins) -> Iterator[str]:
+    """Also fills `coins`. A client that gave up on a key replaces it, for the same order."""
+    expects_duplicate = EXPECTS_DUPLICATE.search(archive.read("experiment.yaml"))
+    orders: Table[str, str] = Table()  # by key
+    asked: Table[bytes, Tuple[str, int]] = Table()  # the key and the amount, by script
+    paid: Table[str, None] = Table()
+    for line in (line for line in history(archive) if line["type"] == "key"):
+        key, script = line["key"], script_of_address(text(line, "address"))
+        if script in asked:
+            raise ValueError("an address that was used before")
+        orders[key] = key if expects_duplicate else orders.get(line.get("replaces", ""), key)
+        asked[script] = (key, integer(line, "amount_sat"))
+    for tx in mined_transactions(archive, report):
+        for vout, (amount, script) in enumerate(tx.outputs):
+            if script not in asked:
+                coins["%s:%d" % (tx.txid, vout)] = (amount, script)
+                continue
+            key, due = asked[script]
+            if not paid.add(orders[key]):
+                yield "key %s is paid again by %s:%d" % (key, tx.txid, vout)
+            if amount != due:
+                yield "key %s is paid %d sat by %s, but asked for %d" % (key, amount, tx.txid, due)
+    report.count("orders that the blocks pay", len(paid))
+
+
+def signed_once(archive: Archive, report: Report) -> Iterator[Violation]:
+    """By the signers' journals, with what faults took from them, and by the logged shares."""
+    first: Table[Tuple[str, str], object] = Table()
+
+    def bind(claim: str, what: str, name: str, value: object) -> Iterator[Violation]:
+        if first.setdefault((what, name), value) != value:
+            yield claim, "%s %s was used before in another way" % (what, name)
+    interactive = archive.json("environment.json")["scheme"] == "dkls"
+    for file in (name for name in archive.files if name.startswith("state/signer-")):
+        signer = file[len("state/"):].partition(".")[0]
+        for line in archive.records(file, "roulette-signer-journal"):
+            if line["kind"] != "signing_record":
+                continue
+            report.count("signing records in the journals")
+            for what, name in [("withdrawal", line["withdrawal_id"]),
+                               *(("outpoint", one["outpoint"]) for one in line["inputs"])]:
+                yield from bind("no-conflicting-signature", what, name, line["txid"])
+            for i, nonce in enumerate(line["nonces"]):
+                use = (line["session_digest"], i)
+                yield from bind("nonce-never-reused", "nonce", nonce, (signer, *use))
+                if interactive:  # the signer's own point, then the sum R
+                    yield from bind("signature-nonce-unique", "r", nonce[68:], use)
+    for event in archive.records("events.ndjson", "roulette-events", containing=b'"share_re'):
+        if event["event"] in ("share_released", "share_received"):
+            signer = event["process" if event["event"] == "share_released" else "signer"]
+            for i, (nonce, share) in enumerate(zip(event["nonces"], event["shares"])):
+                yield from bind("nonce-never-reused", "nonce", nonce,
+                                (signer, event["session_digest"], i))
+                yield from bind("nonce-never-reused", "the share's nonce", nonce, share)
+
+
+def signatures_valid(archive: Archive, report: Report, coins: Coins) -> Iterator[str]:
+    wallet = Wallet(archive)
+    for line in archive.records("state/transactions.ndjson", "roulette-transactions"):
+        report.count("transactions in state/transactions.ndjson, for their signatures")
+        try:
+            tx = parse_transaction(line["hex"])
+        except MISREAD:
+            yield "the signed bytes do not parse"
+            continue
+        if not wallet.has_signed(tx, line, coins):
+            yield "a signature of %s does not verify under the wallet's key" % tx.txid
+
+
+def cluster_violations(archive: Archive, report: Report) -> Iterator[Violation]:
+    coins: Coins = Table()
+    for found in (
+            (("no-duplicate-payment", one) for one in no_duplicate_payment(archive, report, coins)),
+            (("signing-policy-respected", one) for one in signatures_valid(archive, report, coins)),
+            signed_once(archive, report)):
+        for claim, what in found:
+            yield claim, "%s: %s: %s" % (claim, archive.where, what)
+
+
+# ---- verifier/safety.py --------------------------------------------------------------------------
+# Looks for violations of the safety claims in a run's records, and compares its verdict.
+BUILT_IN_FAULTS = """SIGKILL SIGTERM SIGSTOP power-loss lose-request lose-answer delay overtake
+    token-removed token-session-lost token-refusing token-slow token-hangs hold-blocks evict
+    reorganise lag orphan confirm duplicate late-retry overdraw evict-pod delete-pod partition
+    outbound-partition inbound-partition connection-reset black-hole lose-node network-delay
+    error-answer reject-broadcast procedure undo-procedure interrupt-procedure upgrade
+    downgrade""".split()
+NAMED_FAULT = re.compile(r"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""", re.ASCII)
+SYSTEM_KEY = re.compile(r"""(^ *(- +)?|[{,]\s*)["']?system["']? *:""", re.MULTILINE)
+
+
+def refuse_plug_ins(archive: Archive, written: str, terms: Record) -> None:
+    """A plug-in may change what the records mean. Built-in kinds are not named in the terms."""
+    unknown = [("kind of target", kind) for kind in dict(terms.get("part_kinds", {})).values()]
+    unknown += [("workload", terms["workload"])] if "workload" in terms else []
+    named = set(NAMED_FAULT.findall(written)).difference(BUILT_IN_FAULTS)
+    if named:  # this file reads no YAML, so a name counts only if the records have it too
+        recorded = {one["signal"] for one in archive.records("faults.ndjson", "roulette-faults")}
+        unknown[:0] = [("fault", name) for name in sorted(named & recorded)]
+    if unknown:
+        raise LaterRules("this file does not have the %s `%s`: use the program that made the run"
+                         % unknown[0])
+
+
+def violations_in(archive: Archive, terms: Record, report: Report) -> Iterator[Violation]:
+    check_journal(archive)
+    if "signing" in terms:
+        return signing_violations(archive, terms["signing"], report)
+    return payout_violations(archive, terms, report) if terms else \
+        cluster_violations(archive, report)
+
+
+def contradict(report: Report, verdict: Record, what: str) -> None:
+    """An honest verdict of older rules may have missed it, so that is never called a forgery."""
+    if report.rules == CURRENT_RULES:
+        report.find("%s, yet verdict.json says %s" % (what, verdict["verdict"]))
+    elif verdict["verdict"] == "pass":
+        report.unconfirmed.append("PASS NOT CONFIRMED: verdict.json says pass, but " + what)
+
+
+def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
+    terms = archive.json("environment.json").get("terms", {})
+    written = archive.read("experiment.yaml").decode("utf-8", "replace")
+    report.kind_of_rules = "signing" if "signing" in terms else "money"
+    refuse_plug_ins(archive, written, terms)
     if archive.json("journal.json").get("stopped_by") == "machine":
         if verdict["verdict"] != "inconclusive":
-            report.find("verdict.json: %s, but the test machine failed" % verdict["verdict"])
-        return report.unchecked.append("the records, because the test machine failed")
-    if report.own_system:
-        return check_own_system(archive, report, verdict)
-    run = Run(archive, report.rules)
-    if report.rules < CURRENT_RULES:
-        report.unchecked.append("the result that later rules give a run of the built-in cluster")
-    check_identity(archive, report, run)
-    for defect in run.defects["journal.json"]:
-        record = defect.split(": ", 1)[-1].split(" ", 1)[0]
-        if not admits_change(verdict, report.rules, record):
-            report.find("%s, yet verdict.json says %s" % (defect, verdict["verdict"]))
-    if not run.defects["journal.json"] and \
-            verdict["schedule_hash"] != run.journal["schedule_hash"]:
-        report.find("verdict.json: its schedule_hash differs from journal.json")
-    check_weights(run, report, verdict)
-    check_faults(run, report, verdict)
-    stated = {one["id"]: one["status"] for one in verdict["invariants"]}
-    for check in judgements(run):
-        compare(check, stated.get(check.name), verdict["verdict"], report)
-    # A record in pieces is part of no clean run, even where no rule that was asked for needs it.
-    loose = [unlike_the_tools(archive, "environment.json", ENVIRONMENT_SAYS),
-             unlike_the_tools(archive, "journal.json", JOURNAL_SAYS),
-             unlike_the_tools(archive, "verdict.json", VERDICT_SAYS)]
-    if not any(loose):
-        programs = archive.json("environment.json")["programs"]
-        if set(programs) != PROGRAMS or any(
-                one and set(one) != {"path", "sha256", "version"} for one in programs.values()):
-            loose.append("environment.json does not say which programs ran")
-        if {name.rpartition("-")[0] for name in run.spawned} - set(run.journal["memory_mb"]):
-            loose.append("journal.json lacks the memory use of a role")
-    for replica in run.replicas:
-        loose += replica.loose_ends() if replica.whole and replica.closed else []
-    for defect in [text_ for texts in [*run.defects.values(), loose] for text_ in texts if text_]:
-        if verdict["verdict"] == "pass" and not any(defect in one for one in report.findings):
-            report.find(defect + ", yet verdict.json says pass")
-    report.count("blocks from the genesis block on", len(run.chain.hashes))
-    report.count("transactions in state/transactions.ndjson", len(run.transactions))
+            contradict(report, verdict, "the test machine failed")
+        return report.unchecked.append("the safety claims, because the test machine failed")
+    if not terms:
+        check_identity(archive, report)
+    elif not SYSTEM_KEY.search(written):
+        report.find("environment.json describes a user's system, but experiment.yaml does not")
+    elif IDENTITY in archive.files:
+        report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
+    states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
+    if verdict["verdict"] != "pass" and states.get("records-complete") == "open":
+        return report.unchecked.append("the safety claims, because the verdict says that records "
+                                       "are damaged")
+    found: Dict[str, List[str]] = {}
+    counts = dict(report.counts)
+    try:
+        for claim, what in violations_in(archive, terms, report):
+            found[claim] = [*found.get(claim, []), what][:MOST_LISTED]
+    except (Unreadable, *MISREAD) as error:  # a record that is missing could have said anything
+        damage = str(error) if isinstance(error, Unreadable) else "%s: %r" % (archive.where, error)
+        if verdict["verdict"] == "pass":
+            contradict(report, verdict, damage)
+        report.counts = counts
+        return report.unchecked.append("the safety claims, because of " + damage)
+    for claim, lines in found.items():
+        report.violations += lines
+        if verdict["verdict"] != "fail":
+            contradict(report, verdict, lines[0])
+        elif states.get(claim) != "violated" and report.rules == CURRENT_RULES:
+            report.find("%s, yet verdict.json does not say that it violates %s" % (lines[0], claim))
     return None
 
 
@@ -8472,24 +2362,7 @@ LOAD_BOUNDS = (("clients", "clients"), ("rate_per_1000_s", "rate_per_s"),
                ("duplicates_per_1000", "duplicate_share"), ("max_amount_sat", "max_amount_sat"))
 
 
-class Bounds(TypedDict):
-    basis: str
-    parts: List[str]
-    kinds: Dict[str, int]  # the longest duration of each kind of fault, in ms
-    load: Dict[str, int]
-
-
-class Deed(TypedDict, total=False):
-    """The facts of a plan, which has `explore`, or of a run, which has `footprint`."""
-    kind: str
-    place: str
-    duration_s: int
-    blast_radius: Dict[str, int]
-    explore: Bounds
-    footprint: Bounds
-
-
-def states_bounds(facts: Mapping[str, object], name: str) -> bool:
+def states_bounds(facts: Record, name: str) -> bool:
     """Whether a plan's `explore` or a run's `footprint` is well formed."""
     def counts(values: object) -> bool:
         return isinstance(values, dict) and all(map(is_whole, values.values()))
@@ -8502,9 +2375,9 @@ def states_bounds(facts: Mapping[str, object], name: str) -> bool:
         counts(facts.get("blast_radius")) and is_whole(facts.get("duration_s"))
 
 
-def exploration_defect(plan: Deed, run: Deed, remaining_s: int) -> str:
+def exploration_defect(plan: Record, run: Record, remaining_s: int) -> str:
     """Why the plan of an exploration does not allow this run; empty if it does."""
-    allowed, footprint = plan["explore"], cast(Bounds, run.get("footprint"))  # checked next
+    allowed, footprint = plan["explore"], run.get("footprint", {})  # checked next
     if not states_bounds(run, "footprint") or footprint["basis"] != allowed["basis"] or \
             run.get("kind") != plan["kind"]:
         return "explores another file: a run may change only its faults, load, seed and floor"
@@ -8555,8 +2428,10 @@ class Forbidden(Exception):
 class People:
     """Of the log's first entry, or of a change that came into force."""
 
-    def __init__(self, told):
-        self.told, self.roles, self.keys = told, {}, {}
+    def __init__(self, told: Record) -> None:
+        self.told = told
+        self.roles: Dict[str, str] = {}
+        self.keys: Dict[str, bytes] = {}
         if set(told) != {"format", "version", "approvals_needed", "approvals_for", "people"} or \
                 (told["format"], told["version"]) != ("roulette-people", 1):
             raise Forbidden("people: not roulette-people of version 1")
@@ -8578,16 +2453,16 @@ class People:
                 not is_whole(self.needed) or not 1 <= self.needed <= approvers:
             raise Forbidden("people: the number of operators, approvers or people is not valid")
 
-    def changed_by(self, other):
+    def changed_by(self, other: "People") -> Set[str]:
         """Who is there now and would be removed, or have another key or role."""
         return {name for name in self.roles if (self.roles[name], self.keys[name]) !=
                 (other.roles.get(name), other.keys.get(name))}
 
-    def let_change(self, other, signers):
+    def let_change(self, other: "People", signers: Set[str]) -> bool:
         """Whoever could allow a run together, else all but the one who is changed."""
         others = set(self.roles) - self.changed_by(other)
 
-        def could_run(names):
+        def could_run(names: Set[str]) -> bool:
             roles = [self.roles[name] for name in names]
             return "operator" in roles and roles.count("approver") >= self.needed
         return could_run(others & signers) or \
@@ -8597,14 +2472,20 @@ class People:
 
 class Governance:
     """The audit log of a bundle: its chain and signatures, and what its entries add up to."""
+    people: People  # from the first entry on
 
-    def __init__(self, archive):
-        self.findings, self.entries, self.hashes = [], [], {}
-        self.people, self.lever, self.plans, self.runs, self.last_at = None, None, {}, {}, 0
-        self.orders, self.proposals, self.first_people = {}, {}, None
-        self.line, self.due = 0, 1
-        text = archive.read(AUDIT)
-        lines = text.split(b"\n")
+    def __init__(self, log: bytes) -> None:
+        self.findings: List[str] = []
+        self.entries: List[Record] = []
+        self.hashes: Dict[int, bytes] = {}  # this and the next four by the number of their entry
+        self.plans: Dict[int, Record] = {}
+        self.runs: Dict[int, Record] = {}
+        self.orders: Dict[int, Record] = {}
+        self.proposals: Dict[int, Record] = {}
+        self.first_people: Optional[People] = None
+        self.lever: Optional[str] = None  # who engaged it; empty if that is not known
+        self.line, self.due, self.last_at = 0, 1, 0
+        lines = log.split(b"\n")
         torn = lines.pop()
         for line in lines:
             self.take(line)
@@ -8614,11 +2495,11 @@ class Governance:
         if torn:
             self.findings.append(AUDIT + ": its last line is cut short")
 
-    def find(self, what):
+    def find(self, what: str) -> None:
         self.findings.append("%s:%d: %s" % (AUDIT, self.line, what))
 
     @staticmethod
-    def parse(line):
+    def parse(line: bytes) -> Optional[Tuple[Record, str, bytes]]:
         """(entry, its text, signature) of the one spelling; None."""
         try:
             told = from_json(line)
@@ -8634,7 +2515,7 @@ class Governance:
             return None
         return (entry, text, signature) if good else None
 
-    def take(self, line):
+    def take(self, line: bytes) -> None:
         self.line += 1
         if self.line == 1:
             self.hashes[0] = sha256(line)
@@ -8661,7 +2542,7 @@ class Governance:
                           (entry["number"], entry["act"]))
         self.entries.append(entry)
 
-    def check_place(self, entry):
+    def check_place(self, entry: Record) -> None:
         number = entry["number"]
         if number == self.due + 1:
             self.find("entry %d is missing" % self.due)
@@ -8677,7 +2558,7 @@ class Governance:
         self.hashes.setdefault(number, entry["hash"])
         self.due = max(self.due, number + 1)
 
-    def check_signature(self, entry, text, signature):
+    def check_signature(self, entry: Record, text: str, signature: bytes) -> None:
         if entry["number"] == 1 and "people" in entry["facts"]:
             try:
                 self.first_people = People(entry["facts"]["people"])
@@ -8691,15 +2572,15 @@ class Governance:
                                              signature):
             self.find("entry %d has no valid signature by %s" % (entry["number"], entry["who"]))
 
-    def key_for(self, entry):
+    def key_for(self, entry: Record) -> Optional[bytes]:
         if "order" in entry["facts"]:
             number = entry["facts"]["order"]
             return self.orders[number]["key"] if is_whole(number) and number in self.orders \
                 else None
-        return self.people.keys.get(entry["who"]) if self.people else None
+        return self.people.keys.get(entry["who"]) if hasattr(self, "people") else None
 
     # ---- the rules
-    def allow(self, entry):
+    def allow(self, entry: Record) -> None:
         act, who = entry["act"], entry["who"]
         if (entry["number"] == 1) != (act == "founded"):
             raise Forbidden("only the first entry may list the people, and it must")
@@ -8721,12 +2602,12 @@ class Governance:
             rule(entry)
         self.last_at = entry["at"]
 
-    def found(self, entry):
+    def found(self, entry: Record) -> None:
         self.people = People(entry["facts"]["people"])
         if entry["who"] not in self.people.roles:
             raise Forbidden("%s is not registered in this log" % entry["who"])
 
-    def propose(self, entry):
+    def propose(self, entry: Record) -> None:
         people = People(entry["facts"]["people"])
         if people.told == self.people.told:
             raise Forbidden("the proposal changes nothing")
@@ -8736,7 +2617,7 @@ class Governance:
         self.proposals[entry["number"]] = {"people": people, "hash": entry["hash"],
                                            "signers": {entry["who"]}}
 
-    def agree(self, entry):
+    def agree(self, entry: Record) -> None:
         number, who = entry["facts"]["proposal"], entry["who"]
         if not is_whole(number) or number not in self.proposals:
             raise Forbidden("there is no open proposal %s: an accepted change closes all other "
@@ -8757,7 +2638,7 @@ class Governance:
             order["used"] = order["used"] or order["by"] in changed
         self.people, self.proposals = proposal["people"], {}
 
-    def order(self, entry):
+    def order(self, entry: Record) -> None:
         """One run, asked for in a browser: its entries are signed by a key of its own."""
         facts = entry["facts"]
         for key, what in DEED:
@@ -8769,7 +2650,7 @@ class Governance:
         self.orders[entry["number"]] = {"facts": facts, "by": entry["who"], "used": False,
                                         "key": bytes.fromhex(facts["key"])}
 
-    def check_order(self, entry):
+    def check_order(self, entry: Record) -> None:
         """What the key of an order may sign."""
         facts, number = entry["facts"], entry["facts"].get("order", 0)
         if not is_whole(number) or number == 0:
@@ -8791,7 +2672,7 @@ class Governance:
             if facts[key] != order["facts"][key]:
                 raise Forbidden("order %d is for another %s" % (number, what))
 
-    def plan(self, entry):
+    def plan(self, entry: Record) -> None:
         facts = entry["facts"]
         for key, what in DEED:
             if key not in facts:
@@ -8804,7 +2685,7 @@ class Governance:
         self.plans[entry["number"]] = {"facts": facts, "hash": entry["hash"], "approvers": set(),
                                        "run": 0, "seeds": set()}
 
-    def approve(self, entry):
+    def approve(self, entry: Record) -> None:
         number, who = entry["facts"].get("plan", 0), entry["who"]
         if not is_whole(number) or number not in self.plans:
             raise Forbidden("there is no plan %s" % number)
@@ -8819,9 +2700,9 @@ class Governance:
             raise Forbidden("%s has approved plan %d already" % (who, number))
         plan["approvers"].add(who)
 
-    def run(self, entry):
+    def run(self, entry: Record) -> None:
         facts = entry["facts"]
-        if self.lever:
+        if self.lever is not None:
             raise Forbidden("the lever is engaged")
         number = facts.get("plan", 0)
         if not is_whole(number) or number == 0:
@@ -8838,7 +2719,7 @@ class Governance:
                                       "facts": facts, "order": order, "at": entry["at"],
                                       "took_s": facts.get("duration_s")}
 
-    def use_plan(self, number, entry):
+    def use_plan(self, number: int, entry: Record) -> None:
         if number not in self.plans:
             raise Forbidden("there is no plan %d" % number)
         plan = self.plans[number]
@@ -8870,7 +2751,7 @@ class Governance:
         plan["seeds"].add(entry["facts"]["seed"])
 
     @staticmethod
-    def check_search(number, plan, deed):
+    def check_search(number: int, plan: Record, deed: Record) -> None:
         """Only the steps that approvers saw, each seed once, with no more down at once."""
         facts = plan["facts"]
         for key in ("kind", "duration_s", "place"):
@@ -8888,7 +2769,7 @@ class Governance:
         if deed["seed"] in plan["seeds"]:
             raise Forbidden("plan %d was run with this seed before" % number)
 
-    def withdraw(self, entry):
+    def withdraw(self, entry: Record) -> None:
         number = entry["facts"]["withdrawn"]
         if not is_whole(number) or number not in self.orders or \
                 self.orders[number]["by"] != entry["who"]:
@@ -8897,7 +2778,7 @@ class Governance:
             raise Forbidden("order %d was already used" % number)
         self.orders[number]["used"] = True
 
-    def close(self, entry):
+    def close(self, entry: Record) -> None:
         if entry["act"] == "stopped" and "withdrawn" in entry["facts"]:
             self.withdraw(entry)
             return
@@ -8914,7 +2795,7 @@ class Governance:
             run["took_s"] = entry["at"] - run["at"]
 
     def take_verdict(self, entry: Record) -> None:
-        number, verdict, digest = map(entry["facts"].get, ("run", "verdict", "journal"))
+        number, verdict, digest = [entry["facts"].get(one) for one in ("run", "verdict", "journal")]
         run = self.runs.get(number) if is_whole(number) else None
         if not run or run["who"] != entry["who"] or not run["ended"]:
             raise Forbidden("it names no ended run of " + entry["who"])
@@ -8926,22 +2807,22 @@ class Governance:
             raise Forbidden("it does not state a verdict and a digest")
         run["verdict"] = verdict
 
-    def engage(self, entry):
+    def engage(self, entry: Record) -> None:
         text(entry["facts"], "reason")
         if self.lever is None:
-            self.lever = (entry["who"] if entry["act"] == "lever-engaged" else "",)
+            self.lever = entry["who"] if entry["act"] == "lever-engaged" else ""
 
-    def release(self, entry):
+    def release(self, entry: Record) -> None:
         if self.lever is None:
             raise Forbidden("the lever is not engaged")
-        if self.lever[0] == entry["who"]:
+        if self.lever == entry["who"]:
             raise Forbidden("the lever must be released by another person")
-        if not self.lever[0] and self.people.roles[entry["who"]] != "approver":
+        if not self.lever and self.people.roles[entry["who"]] != "approver":
             raise Forbidden("only an approver can release a lever that was engaged anonymously")
         self.lever = None
 
     # ---- the run beside it
-    def judge(self, archive):
+    def judge(self, archive: Archive) -> str:
         """By whose rules this run was allowed: words for people."""
         if self.findings:
             return ""
@@ -8970,17 +2851,17 @@ class Governance:
         return "run by %s, %s" % (run["who"], "approved by " + ", ".join(approvers) if approvers
                                   else "no approval needed")
 
-    def fingerprint(self):
+    def fingerprint(self) -> str:
         return "SHA256:" + self.entries[0]["hash"].hex() if self.entries else "none"
 
 
-def check_governance(archive, report, asked):
+def check_governance(archive: Archive, report: Report, asked: Optional[str]) -> None:
     if AUDIT not in archive.files:
         report.allowed = "no governance (no approval was required or recorded)"
         if asked:
             report.find(AUDIT + " is missing: the run was not under governance")
         return
-    log = Governance(archive)
+    log = Governance(archive.read(AUDIT))
     words = log.judge(archive)
     report.allowed = "the audit log %s, %s" % (log.fingerprint(), words)
     report.count("entries of the audit log", len(log.entries))
@@ -9004,20 +2885,11 @@ class LoggedTrial(NamedTuple):
     journal: str
 
 
-class LogText:
-    """An audit log outside an archive, for Governance to read."""
-
-    def __init__(self, text: bytes) -> None:
-        self.text = text[:text.rfind(b"\n") + 1]  # a crash can leave half an entry
-
-    def read(self, name: str) -> bytes:
-        return self.text
-
-    def entries(self) -> List[Record]:
-        log = Governance(self)
-        if log.findings:
-            raise Unreadable(log.findings[0])
-        return log.entries
+def log_entries(written: bytes) -> List[Record]:
+    log = Governance(written[:written.rfind(b"\n") + 1])  # a crash can leave half an entry
+    if log.findings:
+        raise Unreadable(log.findings[0])
+    return log.entries
 
 
 def logged_trials(entries: List[Record], exploration_id: str) -> List[LoggedTrial]:
@@ -9075,109 +2947,63 @@ def logged_renewals(entries: List[Record], folder: str) -> int:
                for one in renewals)
 
 
-# ---- verifier/lasting_doubts.py ------------------------------------------------------------------
-# The doubts about one run of an exploration that later runs cannot make up for.
-# These say that a run tested too little. chaos/explore/doubts.cpp and the workloads have the same.
-HARMLESS_DOUBTS = {
-    "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
-    "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
-    "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown", "missed-while-stalled", "builds-not-mixed", "survey-only",
-    # Payments:
-    "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
-    "no-order-outside-faults", "perhaps-paid-late",
-    # Signing:
-    "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
-    "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
-    "nothing-fresh-reached-signer", "p99-unmeasured", "probe-shorter-than-signing",
-    "slow-while-observed", "standby-did-not-refuse", "success-unmeasured",
-    "request-crossed-takeover", "threshold-endpoint-unknown", "failback-untested",
-    "member-did-not-refuse", "fault-hit-conflict"}
-# A stop causes these even in a correct system, unless they were already overdue.
-UNFINISHED_DOUBTS = {
-    "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
-    "nothing-after-procedure", "nothing-after-upgrade",
-    # Payments:
-    "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
-    "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
-    "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
-    "nothing-paid-after-recovery", "balance-not-asked", "balance-order-open", "balance-read-early",
-    "overdraft-not-raced",
-    # Signing:
-    "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
-    "refusal-without-control", "return-not-watched"}
-# Their causes decide.
-SUMMARY_DOUBTS = {"probe-without-evidence", "required-inconclusive"}
-# Journals before version 4 have only these sentences.
-OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
-                   "the approved minutes of the exploration are used up")
-
-
-def is_unfinished(doubt: StatedFinding) -> bool:
-    return "overdue" not in doubt["arguments"] and (
-        doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"])
-
-
-def first_lasting(doubts: Iterable[StatedFinding], stopped: bool) -> Optional[str]:
-    for doubt in doubts:
-        causes: List[StatedFinding] = doubt.get("causes", [])
-        if doubt["code"] in SUMMARY_DOUBTS and causes:
-            code = first_lasting(causes, stopped)
-        elif doubt["code"] in HARMLESS_DOUBTS or stopped and is_unfinished(doubt):
-            code = None
-        else:
-            code = doubt["code"]
-        if code:
-            return code
-    return None
-
-
-def lasting_doubt(verdict: Verdict, journal: Record, pays: bool) -> Optional[str]:
-    """Also those that its journal and its verified counts show, should the verdict omit them."""
-    stopped = journal["interrupted"] is True
-    if stopped and "claims" not in verdict:
-        return None  # its journal does not say what the stop caused
-    excused = journal.get("problems_after_stop", []) if stopped else []
-    if set(journal["problems"]) - set(excused) or journal["unasked_exits"]:
-        return "run-problem"
-    findings = verdict["findings"] + [one for claim in verdict.get("claims", [])
-                                      for one in claim["findings"]]
-    listed = first_lasting((one for one in findings if one["kind"] == "doubt"), stopped)
-    unpaid = pays and not stopped and verdict["load"]["indeterminate"]
-    return listed or ("an unpaid order" if unpaid else None)
-
-
-def stopped_by_operator(journal: Record) -> bool:
-    if journal["version"] >= 4:
-        return journal["stopped_by"] in ("signal", "lever", "approval")
-    why: str = journal["interruption"]
-    return why in OPERATORS_STOPS or why.startswith("the lever was engaged: ")
-
-
 # ---- verifier/run_bundle.py ----------------------------------------------------------------------
-# Verifies the bundle of one run, and lists what is not checked.
-TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
+# Verifies the bundle of one run.
+
+def check_verdict(archive: Archive, report: Report, verdict: Record, min_rules: int) -> None:
+    """It has one reading, and names rules that this file and its user accept."""
+    def check_keys(pairs: List[Tuple[str, object]]) -> None:
+        if len(dict(pairs)) != len(pairs):
+            report.find("verdict.json: it has a key twice")
+    json.loads(archive.read("verdict.json"), object_pairs_hook=check_keys)
+    rules, wording = verdict.get("rules", FIRST_RULES), verdict.get("wording", 1)
+    if type(rules) is not int or rules < FIRST_RULES:
+        raise Unreadable("verdict.json: %s is not a valid version of the rules" % json.dumps(rules))
+    if rules < min_rules:
+        report.find("verdict.json: judged under rules %d, and --min-rules asks for %d or later" %
+                    (rules, min_rules))
+    if rules > CURRENT_RULES:
+        raise LaterRules("its verdict names rules %d, and this file knows rules up to %d: use the "
+                         "verify_bundle.py of a later release" % (rules, CURRENT_RULES))
+    report.rules = rules
+    if verdict["verdict"] not in VERDICTS:
+        report.find("verdict.json: %r is not a valid verdict" % verdict["verdict"])
+    if rules == CURRENT_RULES and wording < VIEWS_NUMBER:
+        report.find("verdict.json: %s is not a valid wording version for its rules" % wording)
+    if archive.views is not None and archive.views < wording:
+        report.find("%s: it claims views of number %d, which are older than its verdict.json" %
+                    (MANIFEST, archive.views))
+
+
+def check_views(archive: Archive, report: Report) -> None:
+    """Only their names."""
+    known = {*TOP_RECORDS, MANIFEST, ENVELOPE, PUBLIC_KEY, IDENTITY, TIME_STAMP, AUDIT}
+    views = {name for name in archive.files if name not in known and not name.startswith("state/")}
+    report.unchecked.append("what these files say (views of number %s): %s" %
+                            (archive.views, ", ".join(sorted(views)) or "none"))
+    if archive.views is None or archive.views > VIEWS_NUMBER:
+        report.other_views = archive.views
+        return
+    for name in sorted(VIEWS - views):
+        if name != "report.html" and not name.startswith("attached/"):
+            report.find(name + " is missing")
+    for name in sorted(views - VIEWS):
+        report.find(name + " does not belong in a bundle")
 
 
 def verify_run(archive: Archive, trusted: Optional[str], report: Report, governance: Optional[str],
-               min_rules: int) -> Tuple[Optional[Verdict], Optional[str]]:
-    check_manifest(archive, report, TOP_RECORDS + ["chains.json"])
-    verdict = signer = None
+               min_rules: int) -> Tuple[Record, Optional[str]]:
+    """The verdict as stated, and the fingerprint of the signer. Both are valid without findings."""
+    check_manifest(archive, report, TOP_RECORDS)
+    verdict, signer = {}, None
     try:
         verdict = archive.json("verdict.json")
         signer = check_envelope(archive, report, verdict, trusted)
         check_time_stamp(archive, report)
         check_chains(archive, report)
         check_governance(archive, report, governance)
-        check_rules(archive, report, verdict, min_rules)
-        check_faults_are_known(archive)
-        check_run(archive, report, verdict)
-        if report.rules > FIRST_RULES:
-            check_findings(report, verdict)
-        if report.rules >= CLAIM_RULES:
-            check_claims(report, verdict)
-            if verdict["verdict"] == "pass" and not report.findings:
-                check_strength(archive, report, verdict)
+        check_verdict(archive, report, verdict, min_rules)
+        check_safety(archive, report, verdict)
     except LaterRules:
         if not report.findings:
             raise
@@ -9185,92 +3011,17 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         report.find(str(error))
     except MISREAD as error:
         report.find("the bundle cannot be read to its end: %r" % error)
-    known_views = archive.views is not None and archive.views <= VIEWS_NUMBER
-    if known_views:
-        for name in sorted(name for name in VIEWS if name != "report.html" and
-                           not name.startswith("attached/") and name not in archive.files):
-            report.find(name + " is missing")
-    known = set(TOP_RECORDS + ["chains.json", MANIFEST, ENVELOPE, PUBLIC_KEY, IDENTITY,
-                               TIME_STAMP, AUDIT])
-    views = [name for name in archive.files if name not in known and not name.startswith("state/")]
-    for name in views:
-        if known_views and name not in VIEWS:
-            report.find(name + " does not belong in a bundle")
-    if not known_views:
-        report.other_views = archive.views
-    report.unchecked += ([TERMS_UNCHECKED] if report.own_system else ELSEWHERE) + [
-        "that the programs and the machine in environment.json are those that ran",
-        "the schedule against its seed, floors, the steady state and " +
-        ("the figures of each fault" if report.kind_of_rules == "signing" else "latencies"),
-        "the sentences in verdict.json, the arguments of its findings, and its coverage figures",
-        "what these files say (views of number %s): %s"
-        % (archive.views, ", ".join(sorted(views) or ["none"]))]
+    check_views(archive, report)
     return verdict, signer
 
 
 # ---- verifier/exploration.py ---------------------------------------------------------------------
-# Verifies the bundle of an exploration, and each run in it.
-FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
-MOST_EXPLORATION_BYTES = 32 << 20
-MOST_COPIES = 16
-BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
-FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION, NEWEST_EXPLORATION_VERSION = 5, 6, 14
-# The claims that a run can waive for a reason outside the explored file.
-REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
-# They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
-RESTART_WAIVER, TAP_WAIVER = "all-parts-restarted", "all-connections-tapped"
-ALL_REPAIRS_VERSION, REPAIR_WAIVER = 8, "all-repairs-tested"
-# The status of a cell as that of a test in the statement.
+# Verifies the bundle of an exploration: each listed run is there, and is authentic.
+NEWEST_EXPLORATION_VERSION, MOST_EXPLORATION_BYTES = 14, 32 << 20
+# The status of a cell as that of a test in the signed statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
                 "not-proven": "inconclusive"}
-Entry = TypeVar("Entry", bound=Mapping[str, object])
-
-
-class ListedRun(TypedDict):
-    folder: str
-    purpose: str
-    verdict: str
-    cells: List[str]
-    copy: int  # only if it ran on a copy of the system
-
-
-class ListedCell(TypedDict):
-    id: str
-    status: str
-    run: str
-    rule: int
-    faults: List[Record]
-
-
-class ListedFinding(TypedDict):
-    invariant: str
-    code: str
-    first_run: str
-    repeated_run: str
-    reproduction: str
-    also_runs: List[str]  # from version 3 on
-
-
-class Explored(TypedDict):
-    """explore.json"""
-    format: str
-    version: int
-    id: str
-    experiment_sha256: str
-    verdict: str
-    runs: List[ListedRun]
-    cells: List[ListedCell]
-    findings: List[ListedFinding]
-    skipped: List[str]  # from version 3 on
-    untested: str  # likewise, as are the next three
-    unapproved: List[str]
-    spared_parts: List[str]
-    waivers: List[str]
-    untried_recoveries: List[str]  # from version 6 on
-    untried_takeovers: List[str]  # from version 12 on
-    observation: Record
 
 
 class Inside:
@@ -9290,187 +3041,34 @@ class Inside:
         return data
 
 
-def explored_part(file: Record) -> List[object]:
-    """An experiment file without the keys that an exploration sets for each run."""
-    def without(value: Record, *names: str) -> Record:
-        return {name: one for name, one in value.items() if name not in names}
-    first, *others = file["extensions"]
-    return [without(file, "title", "description", "tags", "extensions"), others,
-            without(first, "seed", "workload", "faults", "sequence", "observe", "floor")]
-
-
-def by_name(entries: List[Entry], key: str) -> Dict[str, Entry]:
-    named = {text(one, key): one for one in entries}
-    if len(named) != len(entries) or "" in named:
-        raise ValueError("a value of '%s' is empty or repeated" % key)
-    return named
-
-
-def has_true_id(stated: Explored) -> bool:
-    """The id, which every run has, ends with a digest of the version and the explored file."""
-    random_half = stated["id"][:ID_HALF_DIGITS]
-    if stated["version"] < BOUND_ID_VERSION and stated["id"] == random_half:
-        return True
-    bound = "%s %d %s" % (random_half, stated["version"], stated["experiment_sha256"])
-    return stated["id"] == random_half + hashlib.sha256(bound.encode()).hexdigest()[:ID_HALF_DIGITS]
-
-
-def copy_of(stated: Explored, run: ListedRun) -> int:
-    """0 for the original."""
-    if not any("copy" in one for one in (run, stated["runs"][0])):
-        return 0
-    if stated["version"] < MEASURED_VERSION or \
-            not all(1 <= integer(one, "copy") <= MOST_COPIES for one in (run, stated["runs"][0])):
-        raise ValueError("a run has a 'copy' that it cannot have")
-    return run["copy"]
-
-
-def ends_at_recovery_call(cell: ListedCell) -> bool:
-    """Its last fault is at a system call, after a fault that restarts a part."""
-    return bool(cell["faults"]) and \
-        CALL_POINT.match(cell["faults"][-1].get("trigger", {}).get("point", "")) is not None and \
-        any("recover" in rule and rule["recover"]["how"] != "continue"
-            for rule in cell["faults"][:-1])
-
-
-def is_excused(stated: Explored, cell: ListedCell) -> bool:
-    """It missed a call that a fault provokes, and a held cell has its last fault there."""
-    def last_fault(one: ListedCell) -> List[object]:
-        rule = one["faults"][-1] if one["faults"] else {}
-        return [rule.get(key) for key in ("during_recovery", "trigger", "signal", "do")] + [
-            stated["version"] >= ALL_RECOVERY_CALLS_VERSION and ends_at_recovery_call(one)]
-    if stated["version"] < FOLDED_VERSION or cell["status"] != "not-reached" or \
-            not all(last_fault(cell)[:2]):
-        return False
-    trigger, seen = cell["faults"][-1]["trigger"], stated["observation"]
-    is_usual = any(step["point"] == trigger.get("after", trigger["point"])
-                   for step in seen["steps"] + seen["background"])
-    return (bool(last_fault(cell)[-1]) or not is_usual) and \
-        any(one["status"] == "held" and last_fault(one) == last_fault(cell)
-            for one in stated["cells"])
-
-
 class Exploration:
-    """What explore.json claims, compared with each of its runs."""
-    stated: Explored
-    runs: List[ListedRun]
-    cells: Dict[str, ListedCell]
-    explored: Optional[List[object]]
-    allowed: Set[str]
-    waivers: Set[str]  # of the runs so far
-    journals: Dict[int, str]  # their SHA-256, by the run's number
-    logs: Dict[bytes, bytes]  # the longest bundled copy of each audit log, by its first entry
-
     def __init__(self, archive: Archive, report: Report) -> None:
         self.archive, self.report = archive, report
         if archive.files[EXPLORATION][1] > MOST_EXPLORATION_BYTES:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 14")
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of a valid version")
         if stated["version"] > NEWEST_EXPLORATION_VERSION:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
-        self.runs, self.explored, self.allowed = stated["runs"], None, set()
-        self.journals, self.logs, self.waivers = {}, {}, set()
-        for run in self.runs:  # also those without records
-            copy_of(stated, run)
-        self.cells = by_name(stated["cells"], "id")
-        self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
-        self.bundles = {"bundles/%05d.tar" % number: (number, run)
-                        for number, run in enumerate(self.runs, 1) if run["verdict"] != "error"}
-        self.results: Results = {"verdict": stated["verdict"], "invariants": [
-            {"id": name, "status": CELL_RESULTS[cell["status"]]}
-            for name, cell in self.cells.items()]}
+        self.runs: Dict[int, Record] = dict(enumerate(stated["runs"], 1))
+        self.bundles = {"bundles/%05d.tar" % number: number for number, run in self.runs.items()
+                        if run["verdict"] != "error"}
+        self.results = {"verdict": stated["verdict"], "invariants": [
+            {"id": cell["id"], "status": CELL_RESULTS[cell["status"]]} for cell in stated["cells"]]}
+        self.allowed: Set[str] = set()
+        self.journals: Dict[int, str] = {}  # their SHA-256, by the run's number
+        self.logs: Dict[bytes, bytes] = {}  # the longest copy of each audit log, by its first entry
 
-    def find(self, what: str) -> None:
-        self.report.find("%s: %s" % (EXPLORATION, what))
-
-    def require_run(self, what: str, folder: str, verdict: str) -> None:
-        if folder not in self.by_folder or self.by_folder[folder]["verdict"] != verdict:
-            self.find("%s does not name a run with the verdict %s" % (what, verdict))
-
-    def check_claims(self) -> None:
-        """Those that need no records. The runs' verdicts are compared with theirs later."""
-        if self.stated["experiment_sha256"] != self.archive.sha256("experiment.yaml"):
-            self.find("it names another explored file than experiment.yaml")
-        if not has_true_id(self.stated):
-            self.find("its runs were made for another explored file or version")
-        results = {one["id"]: one["status"] for one in self.results["invariants"]}
-        for name, result in results.items():
-            if result != "inconclusive":
-                self.require_run("cell " + name, self.cells[name]["run"], result)
-        for finding in self.stated["findings"]:
-            for folder in [finding["first_run"], *filter(None, [finding["repeated_run"]]),
-                           *finding.get("also_runs", [])]:
-                self.require_run("the finding " + finding["code"], folder, "fail")
-        if self.cells and not any(run["purpose"] == "observe" for _, run in self.bundles.values()):
-            self.find("it has cells, but no observing run")
-        needed = {results[name] for name, cell in self.cells.items()
-                  if not is_excused(self.stated, cell)}
-        due = "pass" if needed == {"pass"} and self.is_closed() else "inconclusive"
-        if any(run["verdict"] == "fail" for run in self.runs):
-            due = "fail"
-        if self.stated["verdict"] != due:
-            self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
-
-    def last_runs(self) -> List[ListedRun]:
-        """One for each copy of the system."""
-        return list({copy_of(self.stated, run): run for run in self.runs}.values())
-
-    def is_closed(self) -> bool:
-        """After the last cell of each copy, a run has restarted every part and has passed."""
-        return self.stated["version"] < MEASURED_VERSION or {("close", "pass")} == {
-            (run["purpose"], run["verdict"]) for run in self.last_runs()}
-
-    def is_measured_pass(self) -> bool:
-        return self.stated["version"] >= MEASURED_VERSION and self.stated["verdict"] == "pass"
-
-    def check_waivers(self) -> None:
-        of_scope = {RESTART_WAIVER, TAP_WAIVER}
-        if self.stated["version"] >= ALL_REPAIRS_VERSION:
-            of_scope.add(REPAIR_WAIVER)
-        if self.is_measured_pass() and self.stated["waivers"] != sorted(
-                self.waivers | (of_scope & set(self.stated["waivers"]))):
-            self.find("`waivers` are not those of its runs")
-
-    def unobserved(self) -> str:
-        """The points that the runs could not offer to the plan."""
-        if self.stated["version"] < FULL_RESULT_VERSION:
-            return ""
-        parts = self.stated["observation"].get("not_intercepted")
-        rare = len(self.stated["observation"].get("rare", []))
-        untried = ", ".join(self.stated.get("untried_recoveries", []))
-        takeovers = len(self.stated.get("untried_takeovers", []))
-        return "".join("; %s not tested" % what for is_named, what in (
-            (parts, "system calls and power loss of " + ", ".join(parts or [])),
-            (rare, "%d rare point%s" % (rare, "" if rare == 1 else "s")),
-            (untried, "some system calls in the recovery of " + untried),
-            (takeovers, "a takeover at %d point%s" % (takeovers, "" if takeovers == 1 else "s")))
-            if is_named)
-
-    def strength(self) -> str:
-        """The kinds of its held cells, whose faults check_bundle() has seen proven."""
-        kinds = sorted({str(rule[key]) for cell in self.cells.values() if cell["status"] == "held"
-                        for rule in cell["faults"] for key in ("signal", "do", "probe")
-                        if key in rule})
-        skipped, untested = self.stated.get("skipped"), self.stated.get("untested")
-        waived = "".join("; %s: %s" % (what, ", ".join(names)) for what, names in (
-            ("kinds of fault NOT APPROVED", self.stated.get("unapproved")),
-            ("parts NOT HIT", self.stated.get("spared_parts")),
-            ("WAIVED", self.stated.get("waivers"))) if names)
-        if any("copy" in run for run in self.runs):
-            waived += "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed"
-        return "faults: " + (", ".join(kinds) or "none") + (
-            "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
-            else "") + waived + self.unobserved() + ("; " + untested if untested else "")
-
-    def check_names(self) -> None:
-        archive, report = self.archive, self.report
+    def check_contents(self) -> None:
+        archive, report, stated = self.archive, self.report, self.stated
+        if stated["experiment_sha256"] != archive.sha256("experiment.yaml"):
+            report.find(EXPLORATION + ": it names another explored file than experiment.yaml")
+        if stated["verdict"] != "fail" and any(run["verdict"] == "fail" for run in stated["runs"]):
+            report.find("%s: it says %s, but its runs give fail" % (EXPLORATION, stated["verdict"]))
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
-            one["reproduction"] for one in self.stated["findings"] if one["reproduction"]}
-        if archive.views is not None and archive.views < FIRST_EXPLORATION_VIEWS:
-            report.find(MANIFEST + ": it claims views that are older than any exploration")
+            one["reproduction"] for one in stated["findings"] if one["reproduction"]}
         later = archive.views is not None and archive.views > VIEWS_NUMBER
         report.other_views = archive.views if later else None
         for name in sorted(set(archive.files) - own - views - set(self.bundles)):
@@ -9478,56 +3076,32 @@ class Exploration:
                 report.find(name + " does not belong in this bundle")
         for name in sorted((set(self.bundles) | (set() if later else views)) - set(archive.files)):
             report.find(name + " is missing")
-        if self.stated["version"] >= ALL_REPAIRS_VERSION:
-            report.unchecked.append(
-                "that a kill met each change of a start, or else the waiver " + REPAIR_WAIVER)
-        report.unchecked += [
-            "that the runs are of experiment.yaml (they are compared with each other)",
-            "that the runs have the workload of experiment.yaml, and no floors of their own",
-            "that the observation is the observing run's, and so that a call which a cell missed "
-            "is one that only faults provoke",
-            "that the cells are all that the observing run calls for",
-            "that each recovery has its second faults, and that the version is the true one",
-            "that each call which a fault provoked has its cells, and that pauses outlast leases",
-            "that `untried_recoveries` has each part with a system call that no cell tried",
-            "that `untried_takeovers` has each point whose pauses showed no takeover, and that "
-            "those outlast a failover",
-            "that the closing run restarts each part that keeps running, and is long enough",
-            "that `waivers` has %s if the scope allows no such restart" % RESTART_WAIVER,
-            "that each connection of a container has a tap, or else the waiver " + TAP_WAIVER,
-            "that the unapproved kinds and the spared parts are the true ones",
-            "that the skipped kinds are those of experiment.yaml, and what it calls untested",
-            "that each cell's id, point, fault and target are those of its faults",
-            "that each inconclusive run lists all its doubts",
-            "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
+        report.unchecked.append("the cells, that the runs are of experiment.yaml, and what these "
+                                "files say: " + ", ".join(sorted(views)))
 
     def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],
                      min_rules: int) -> None:
-        report, inner = self.report, Report(False)
-        file = Inside(self.archive, name)
-        archive, verdict = Archive(file, inner, self.archive.allowance + file.size), None
+        report, inner, file = self.report, Report(False), Inside(self.archive, name)
+        number, run = self.bundles[name], self.runs[self.bundles[name]]
+        archive = Archive(file, inner, self.archive.allowance + file.size)
         self.archive.allowance = archive.allowance
         if archive.whole:
-            verdict, _ = verify_run(archive, signer, inner, governance,
-                                    max(min_rules, FIRST_EXPLORATION_RULES))
+            verdict = verify_run(archive, signer, inner, governance, min_rules)[0]
         for what in inner.findings:
             report.find("%s: %s" % (name, what))
         if inner.findings:
             return
-        # Without a finding, the bundle has a number of its views and a verdict.
-        if (self.archive.views or 0) < cast(int, archive.views):
-            report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
-        copy = copy_of(self.stated, self.bundles[name][1])  # false_claims() finds a false one
-        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"], copy):
+        tags = ["explore:" + self.stated["id"], "explore-run:%d" % number]
+        tags += ["explore-copy:%d" % run["copy"]] if "copy" in run else []
+        if archive.json("experiment.yaml").get("tags") != tags:
+            report.find("%s: the run does not have the tags %s" % (name, " and ".join(tags)))
+        if verdict["verdict"] != run["verdict"]:
+            report.find("%s: the run is listed as %s, but its verdict is %s" %
+                        (name, run["verdict"], verdict["verdict"]))
+        if report.contradicts_earlier_runs(name, inner, run["verdict"], run.get("copy", 0)):
             self.withhold_pass(name + " contradicts an earlier run")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
-        for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
-            report.find("%s and %s: %s" % (EXPLORATION, name, what))
-        number = self.bundles[name][0]
-        self.check_doubts(number, cast(Verdict, verdict), archive.json("journal.json"), inner)
-        self.waivers |= REPEATED_WAIVERS & {
-            claim["id"] for claim in cast(Verdict, verdict).get("claims", [])}
         self.journals[number] = archive.sha256("journal.json")
         if AUDIT in archive.files:
             log = archive.read(AUDIT)
@@ -9538,28 +3112,14 @@ class Exploration:
         if self.stated["verdict"] == "pass":
             self.report.unconfirmed.append("PASS NOT CONFIRMED: explore.json says pass, but " + why)
 
-    def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
-        if verdict["verdict"] != "inconclusive":
-            return
-        if journal["interrupted"] is True and not stopped_by_operator(journal):
-            self.withhold_pass("run %d was stopped for what the system did: %s" %
-                               (number, journal["interruption"]))
-            return
-        doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
-        what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)
-        if doubt and self.stated["version"] > 1 and self.stated["verdict"] == "pass":
-            self.find("it says pass, but " + what)
-        elif doubt:  # version 1 let later runs make up for most doubts
-            self.withhold_pass(what)
-
     def check_logs(self) -> None:
         """The bundled copies end with the last run, and only --audit-log has what followed."""
         report = self.report
         listed = {"explore-run:%d" % number: (run["folder"], self.journals.get(number, ""))
-                  for number, run in enumerate(self.runs, 1)}
-        logs = [LogText(log).entries() for log in self.logs.values()] + [report.audit_log]
+                  for number, run in self.runs.items()}
+        logs = [*map(log_entries, self.logs.values()), report.audit_log]
         trials = [logged_trials(entries, self.stated["id"]) for entries in logs]
-        for number, run in enumerate(self.runs, 1):
+        for number, run in self.runs.items():
             if run["verdict"] == "error" and {"error"} != {
                     one.verdict for logged in trials for one in logged
                     if one.tag == "explore-run:%d" % number}:
@@ -9571,68 +3131,22 @@ class Exploration:
             report.unchecked.append("that no run was removed from the end of the list: --audit-log "
                                     "names no log with its runs")
 
-    def false_claims(self, number: int, run: ListedRun, archive: Archive, verdict: Verdict,
-                     inner: Report) -> Iterator[str]:
-        file = archive.json("experiment.yaml")
-        self.explored = self.explored or explored_part(file)
-        if not inner.own_system or explored_part(file) != self.explored:
-            yield "the run is not derived from the explored file"
-        tags = ["explore:" + self.stated["id"], "explore-run:%d" % number]
-        if "copy" in run:
-            tags.append("explore-copy:%d" % run["copy"])
-        if file.get("tags") != tags:
-            yield "the run does not have the tags " + " and ".join(tags)
-        if verdict["verdict"] != run["verdict"]:
-            yield "the run is listed as %s, but its records give %s" % (run["verdict"],
-                                                                        verdict["verdict"])
-        rules = file["extensions"][0].get("faults", [])
-        if rules != [rule for name in run["cells"] if name in self.cells
-                     for rule in self.cells[name]["faults"]]:
-            yield "the run's faults are not those of its cells"
-        for name, cell in self.cells.items():
-            if (cell["status"], cell["run"]) != ("held", run["folder"]):
-                continue
-            own = range(integer(cell, "rule"), cell["rule"] + len(cell["faults"]))
-            if not own or name not in run["cells"] or rules[own.start:own.stop] != cell["faults"]:
-                yield "cell %s is listed as held, but the run has other faults" % name
-            elif not inner.proven_rules.issuperset(own):
-                yield "cell %s is listed as held, but the run does not prove each of its faults" \
-                    % name
-        if self.is_measured_pass() and run in self.last_runs():
-            if not inner.proven_rules.issuperset(range(len(rules))):
-                yield "the closing run does not prove each of its faults"
-            for name in (name for name, cell in self.cells.items() if cell["run"] == run["folder"]):
-                yield "the closing run is the one that tried the cell " + name
-        shown = {(one.get("invariant", ""), one["code"]) for one in verdict["findings"]
-                 if one["kind"] == "violation"}
-        for finding in self.stated["findings"]:
-            if (finding["repeated_run"] or finding["first_run"]) == run["folder"] and \
-                    (finding["invariant"], finding["code"]) not in shown:
-                yield "the run does not show the finding " + finding["code"]
-
 
 def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
-                       governance: Optional[str],
-                       min_rules: int) -> Tuple[Optional[Explored], Optional[str]]:
+                       governance: Optional[str], min_rules: int) -> Tuple[Record, Optional[str]]:
     check_manifest(archive, report, ["experiment.yaml"])
     exploration = signer = None
     try:
         exploration = Exploration(archive, report)
         signer = check_envelope(archive, report, exploration.results, trusted)
         check_time_stamp(archive, report)
-        exploration.check_claims()
-        require_known_faults(text(rule, key) for cell in exploration.cells.values()
-                             for rule in cell["faults"] for key in ("signal", "do") if key in rule)
-        exploration.check_names()
+        exploration.check_contents()
         for name in exploration.bundles:
             if name in archive.files:
                 exploration.check_bundle(name, signer, governance, min_rules)
-        exploration.check_waivers()
         if governance and not exploration.allowed:
             report.find("no run shows that the exploration was under governance")
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
-        report.count("cells", len(exploration.cells))
-        report.strength = exploration.strength()
         exploration.check_logs()
     except LaterRules:
         if not report.findings:
@@ -9641,35 +3155,13 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
         report.find(str(error))
     except MISREAD as error:
         report.find("the exploration cannot be read to its end: %r" % error)
-    return exploration.stated if exploration else None, signer
+    return exploration.stated if exploration else {}, signer
 
 
 # ---- verifier/ceremonies.py ----------------------------------------------------------------------
 # Verifies a bundle of key ceremonies (docs/cluster/keys.md).
 MOST_CEREMONY_BYTES, MOST_EPOCHS, MOST_MEMBERS, LATEST_TIME = 32 << 20, 10000, 128, 253402300799
 Point = Optional[Affine]  # None: infinity
-
-
-class StatedCeremony(TypedDict):
-    share_epoch: int
-    recovery: str
-    acknowledgements: List[str]
-    test_signatures: List[str]
-
-
-class RestoreReceipt(TypedDict):
-    signer: int
-    share_epoch: int
-    time: int
-    signature: str
-
-
-class StatedCeremonies(TypedDict):
-    """ceremonies.json"""
-    threshold_key: str
-    configured_epochs: List[int]
-    ceremonies: List[StatedCeremony]
-    restores: List[RestoreReceipt]
 
 
 def require(holds: object, otherwise: str) -> None:
@@ -9779,11 +3271,11 @@ def canonical_history(stated: Record) -> Record:
 class KeyHistory:
     """Checks every signature in ceremonies.json. Raises ValueError at the first that fails."""
 
-    def __init__(self, stated: StatedCeremonies) -> None:
+    def __init__(self, stated: Record) -> None:
         require(stated["ceremonies"], "there is no ceremony")
         self.key = bytes.fromhex(stated["threshold_key"])
         self.lines = ["wallet output key: " + taproot_output(self.key).hex()]
-        self.tests: List[StatedInvariant] = []
+        self.tests: List[Record] = []
         self.sessions: Set[bytes] = set()
         self.shares: Dict[int, List[bytes]] = {}
         proofs = {one["share_epoch"]: one for one in stated["ceremonies"]}
@@ -9798,10 +3290,10 @@ class KeyHistory:
         self.lines += ["share epochs in the signers' configurations, as the operator states: " +
                        (", ".join(map(str, stated["configured_epochs"])) or "unknown"),
                        "share epochs without a ceremony: %d" % (last - len(proofs))]
-        self.results: Results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
-                                 "invariants": self.tests}
+        self.results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
+                        "invariants": self.tests}
 
-    def add_epoch(self, epoch: int, proof: Optional[StatedCeremony]) -> None:
+    def add_epoch(self, epoch: int, proof: Optional[Record]) -> None:
         name = "share epoch %d" % epoch
         self.tests.append({"id": name, "status": "pass" if proof else "inconclusive"})
         if not proof:
@@ -9820,7 +3312,7 @@ class KeyHistory:
         self.lines += ["  host key of signer-%d: %s" % (i, key.hex())
                        for i, key in enumerate(ceremony.host_keys)]
 
-    def add_restore(self, receipt: RestoreReceipt) -> None:
+    def add_restore(self, receipt: Record) -> None:
         signer, epoch, at = receipt["signer"], receipt["share_epoch"], receipt["time"]
         name = "restore of signer-%d in share epoch %d at %s" % (
             signer, epoch, time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(at)))
@@ -9873,26 +3365,7 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
 # Verifies the folder of a canary: the chain of its segments, and their bundles.
 SEGMENT_TYPE = "urn:quorum-roulette:segment:1"
 MOST_LINK_BYTES = 64 << 10
-VERDICTS = ("pass", "fail", "inconclusive")
 SEGMENT_RESULTS = (*VERDICTS, "error", "interrupted")
-
-
-class Link(TypedDict):
-    """What the canary signed about one segment, and the SHA-256 of that link."""
-    chain: str
-    segment: int
-    previous: str
-    experiment: str
-    run: str
-    seed: int
-    started: int
-    ended: int
-    result: str
-    reason: str
-    alarms: int
-    bundle: str
-    pruned_through: int
-    hash: str
 
 
 def open_regular(path: str) -> BinaryIO:
@@ -9901,7 +3374,7 @@ def open_regular(path: str) -> BinaryIO:
     return open(path, "rb")
 
 
-def open_link(data: bytes, key: bytes) -> Link:
+def open_link(data: bytes, key: bytes) -> Record:
     """What a link that this key signed states about its segment."""
     require(len(data) <= MOST_LINK_BYTES, "larger than 64 KiB")
     opened = open_envelope(data)
@@ -9924,18 +3397,18 @@ def open_link(data: bytes, key: bytes) -> Link:
            "predicate": link}
     require(statement == due and link["result"] in SEGMENT_RESULTS and
             link["pruned_through"] < link["segment"], "it has an unknown key or value")
-    return cast(Link, {**link, "hash": sha256(data).hex(), "experiment": digest})
+    return {**link, "hash": sha256(data).hex(), "experiment": digest}
 
 
 class Canary:
     """The folder of `roulette canary`: a chain of signed links, and the bundles that they name."""
-    links: Spool[Link]
 
     def __init__(self, folder: str, report: Report, governance: Optional[str],
                  min_rules: int) -> None:
         self.folder, self.report = folder, report
         self.governance, self.min_rules = governance, min_rules
-        self.links, self.signer, self.pruned = Spool(), "", 0
+        self.links: Table[int, Record] = Table()  # from 0 on
+        self.signer, self.pruned = "", 0
 
     def read(self, name: str) -> bytes:
         with open_regular(os.path.join(self.folder, name)) as file:
@@ -9957,8 +3430,8 @@ class Canary:
         self.load_links(key)
         if not self.links:
             return report.find("chain: it has no valid link")
-        last = self.links[-1]
-        if head and not any(link["hash"] == head for link in self.links):
+        last = self.links[len(self.links) - 1]
+        if head and not any(link["hash"] == head for link in self.links.values()):
             report.find("chain: no link has the hash of --head: it was shortened or replaced")
         for name in (one for one in bundles if one.endswith(".tar.gz")):
             if not re.match(r"(?!0{8})[0-9]{8}\.tar\.gz\Z", name):
@@ -9968,7 +3441,7 @@ class Canary:
             elif int(name[:8]) > last["segment"]:
                 report.unverified.append("bundles/%s has no link: the canary has not finished it, "
                                          "or the link was removed" % name)
-        for link in self.links:
+        for link in self.links.values():
             self.check_bundle(link, last["pruned_through"])
         report.count("links of the chain", len(self.links))
         if self.pruned:
@@ -9977,8 +3450,8 @@ class Canary:
                                 "links state")
         if not head:
             report.unchecked.append("that the newest segments were not removed (use --head)")
-        results = collections.Counter(link["result"] for link in self.links)
-        same = itertools.groupby(self.links, lambda link: link["experiment"])
+        results = collections.Counter(link["result"] for link in self.links.values())
+        same = itertools.groupby(self.links.values(), lambda link: link["experiment"])
         changes = ["segment %d: the experiment changed" % next(links)["segment"]
                    for _, links in same][1:]
         report.segments = ["head: " + last["hash"], *changes, "segments stated: " + ", ".join(
@@ -9997,10 +3470,10 @@ class Canary:
             else:
                 for defect in self.link_defects(name, link):
                     self.report.find("%s: %s" % (name, defect))
-                self.links.append(link)
+                self.links[len(self.links)] = link
 
-    def link_defects(self, name: str, link: Link) -> Iterator[str]:
-        before = self.links[-1] if self.links else cast(Link, {"segment": 0, "hash": ""})
+    def link_defects(self, name: str, link: Record) -> Iterator[str]:
+        before = self.links.get(len(self.links) - 1, {"segment": 0, "hash": ""})
         if name != "chain/%08d.dsse.json" % link["segment"]:
             yield "it is the link of segment %d" % link["segment"]
         elif link["segment"] != before["segment"] + 1:
@@ -10014,7 +3487,7 @@ class Canary:
         if link["result"] == "pass" and (not link["bundle"] or link["alarms"]):
             yield "it states a pass without a bundle, or despite an alarm"
 
-    def check_bundle(self, link: Link, pruned_through: int) -> None:
+    def check_bundle(self, link: Record, pruned_through: int) -> None:
         name, inner = "bundles/%08d.tar.gz" % link["segment"], Report(self.report.first)
         try:
             with open_regular(os.path.join(self.folder, name)) as file:
@@ -10040,7 +3513,7 @@ class Canary:
                                            % name)
         self.report.include(name, inner)
 
-    def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
+    def check_run(self, link: Record, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()
         for part in iter(lambda: file.read(READ_BYTES), b""):
             digest.update(part)
@@ -10053,7 +3526,6 @@ class Canary:
             verdict, _ = verify_run(archive, self.signer, report, self.governance, self.min_rules)
         if report.findings:
             return
-        verdict = cast(Verdict, verdict)  # a bundle without one has a finding
         if (archive.run, verdict.get("seed")) != (link["run"], link["seed"]):
             report.find("its link names another run or seed")
         if verdict["verdict"] != link["result"] and \
@@ -10064,27 +3536,28 @@ class Canary:
 
 # ---- verifier/bundle_kinds.py --------------------------------------------------------------------
 # Selects the checks for a bundle by the files that it holds.
-Stated = Union[Verdict, Explored, None]
 
-
-def verify(file: Readable, trusted: Optional[str], first: bool, report: Report,
+def verify(file: Readable, trusted: Optional[str], report: Report,
            governance: Optional[str] = None,
-           min_rules: int = FIRST_RULES) -> Tuple[Stated, Optional[str]]:
-    """The verdict as stated, and the fingerprint of the signer; None where there is none."""
+           min_rules: int = FIRST_RULES) -> Tuple[Record, Optional[str]]:
+    """The verdict as stated, and the fingerprint of the signer."""
     with open_archive(file, report) as archive:
         if not archive:
-            return None, None
+            return {}, None
         if EXPLORATION in archive.files:
             return verify_exploration(archive, trusted, report, governance, min_rules)
         if CEREMONIES in archive.files:
-            return None, verify_ceremonies(archive, trusted, report, governance)
+            return {}, verify_ceremonies(archive, trusted, report, governance)
         return verify_run(archive, trusted, report, governance, min_rules)
 
 
 # ---- verifier/output.py --------------------------------------------------------------------------
 # Prints the result.
+LEFT_TO_THE_TOOL = ("the rest of the verdict (doubts, waivers, strength, proofs of faults, "
+                    "deadlines, objectives, metrics and other claims): `roulette verify` checks it")
 
-def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optional[str]) -> None:
+
+def say(report: Report, verdict: Record, signer: Optional[str], trusted: Optional[str]) -> None:
     for finding in report.findings:
         print("NOT AUTHENTIC  " + finding)
     for violation in report.violations:
@@ -10103,12 +3576,13 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
     if report.key_history:
         print(signed, *report.key_history, *report.unconfirmed, sep="\n")
         return
+    print("not checked here: " + LEFT_TO_THE_TOOL)
     if report.segments:
         print(signed, *report.segments, sep="\n")
     else:
-        say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
-    for run in report.changed_today[:MOST_LISTED]:
-        print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
+        print("rules: %d" % report.rules, "allowed by: " + report.allowed, signed, sep="\n")
+        print("verdict stated: %s; %s rules violated: %d" %
+              (verdict["verdict"], report.kind_of_rules, len(report.violations)))
     for line in report.unconfirmed:
         print(line)
     for why in report.unverified:
@@ -10117,26 +3591,6 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
         print("CHECKED IN PART: the bundle has views of number %d, this file knows those of number "
               "%d: their names and what they say were not checked" %
               (report.other_views, VIEWS_NUMBER))
-
-
-def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) -> None:
-    print("rules: %d" % report.rules)
-    if report.rules < CURRENT_RULES or report.older_wording:
-        print("written by an earlier release: its wording and its views are covered by the "
-              "signature only")
-    if report.strength:
-        print("strength: " + report.strength)
-    for claim in report.waived:
-        print("waived: " + claim)
-    print("allowed by: " + report.allowed)
-    print(signed)
-    print("verdict stated: %s; %s rules violated: %d" %
-          (verdict["verdict"], report.kind_of_rules, len(report.violations)))
-    if report.today:
-        print("under rules %d, which judged the run: %s; under today's rules %d: %s (the worse "
-              "result counts)" % (report.rules, verdict["verdict"], CURRENT_RULES, report.today[0]))
-        for why in report.today[1][:MOST_LISTED]:
-            print("  rules %d: %s" % (CURRENT_RULES, why))
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "
@@ -10160,7 +3614,7 @@ class VisibleText:
 # ---- verifier/command.py -------------------------------------------------------------------------
 # The command line: flags and exit codes.
 
-def main(arguments):
+def main(arguments: List[str]) -> int:
     words, trust, governance, first = [], None, None, False
     arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
     while arguments:
@@ -10196,11 +3650,12 @@ def main(arguments):
     try:
         if log_folder is not None:
             with open(os.path.join(log_folder, AUDIT), "rb") as file:
-                report.audit_log = LogText(file.read()).entries()
+                report.audit_log = log_entries(file.read())
     except (OSError, Unreadable) as error:
         print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
         return 2
-    verdict = signer = None
+    verdict: Record = {}
+    signer: Optional[str] = None
     try:
         if is_canary:
             canary = Canary(words[0], report, governance, min_rules)
@@ -10212,7 +3667,7 @@ def main(arguments):
                 if why:
                     print("%s: %s" % (words[0], why), file=sys.stderr)
                     return 2
-                verdict, signer = verify(file, trusted, first, report, governance, min_rules)
+                verdict, signer = verify(file, trusted, report, governance, min_rules)
     except FirstFinding:
         pass
     except (LaterRules, TooLarge) as error:
@@ -10244,13 +3699,13 @@ def main(arguments):
     return code
 
 
-def run(arguments):
+def run(arguments: List[str]) -> int:
     """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
     try:
-        for stream in (sys.stdout, sys.stderr):
-            if stream is not None:
-                stream.reconfigure(errors="backslashreplace")
-        sys.stdout, sys.stderr = (one and VisibleText(one) for one in (sys.stdout, sys.stderr))
+        streams: List[Any] = [sys.stdout, sys.stderr]
+        for stream in filter(None, streams):
+            stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and VisibleText(one) for one in streams)
         return main(arguments)
     except Exception:  # pylint: disable=broad-except
         try:

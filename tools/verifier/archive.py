@@ -6,15 +6,15 @@ import math
 import os
 import re
 import stat
-from typing import Tuple
+from typing import Any, BinaryIO, Dict, Iterator, Optional, Tuple
 
-from .archive_limits import EXPANDS_TOO_FAR, MOST_FILES, MOST_WHOLE_BYTES, READ_BYTES, is_compressed
+from .archive_limits import (EXPANDS_TOO_FAR, MOST_FILES, MOST_WHOLE_BYTES, READ_BYTES, Readable,
+                             is_compressed)
 from .findings import Unreadable
-from .json_spelling import DECODER
-from .record_fields import finite, no_number
-from .report import TooLarge
-from .scratch import remembered
+from .record_fields import Record, finite, no_number
+from .report import Report, TooLarge
 
+DECODER = json.JSONDecoder(parse_constant=no_number, parse_float=finite)
 BLOCK = 512
 MOST_LINE = 1 << 28
 CUT_SHORT = " (cut short? copy the file again)"
@@ -29,12 +29,12 @@ DROPPINGS = (".ds_store", "._*", "thumbs.db", "ehthumbs.db", "desktop.ini", ".di
 NAME = re.compile(r"[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*\Z")
 
 
-def is_dropping(name):
+def is_dropping(name: str) -> bool:
     last = name.rpartition("/")[2].lower()
     return any(fnmatch.fnmatchcase(last, pattern) for pattern in DROPPINGS)
 
 
-def no_archive(file):
+def no_archive(file: BinaryIO) -> str:
     """Why there is nothing to verify yet, and what to do; empty where there is."""
     facts = os.fstat(file.fileno())
     if not stat.S_ISREG(facts.st_mode):
@@ -50,7 +50,7 @@ def no_archive(file):
     return ""
 
 
-def header_of(name, size, link=""):
+def header_of(name: str, size: int, link: str = "") -> bytes:
     fields = name.encode().ljust(100, b"\0") + b"0000644\0" + 2 * b"0000000\0"
     fields += b"%011o\0" % size + b"00000000000\0"
     rest = (b"1" + link.encode() if link else b"0").ljust(101, b"\0") + b"ustar\x0000"
@@ -61,14 +61,18 @@ def header_of(name, size, link=""):
 class Archive:
     """The files of a canonical ustar by their place; contents are read as they are asked for."""
 
-    def __init__(self, file, report, allowance=math.inf):
+    def __init__(self, file: Readable, report: Report, allowance: float = math.inf) -> None:
         self.file, self.report = file, report
         self.size = file.seek(0, os.SEEK_END)
-        self.allowance, self.read_whole = allowance - self.size, {}  # what hard links may add
-        self.run, self.files, self.views = "", {}, None
+        self.allowance = allowance - self.size  # what hard links may add
+        self.files: Dict[str, Tuple[int, int]] = {}  # the offset and the size of each
+        self.read_whole: Dict[str, int] = {}
+        self.digests: Dict[Tuple[int, int], str] = {}
+        self.views: Optional[int] = None
+        self.run = self.where = ""  # its folder; the file and line of the record that was read last
         self.whole = self.index()
 
-    def wrong(self, at, what):
+    def wrong(self, at: int, what: str) -> bool:
         self.report.find("byte %d: %s: not a canonical archive" % (at, what))
         return False
 
@@ -80,7 +84,7 @@ class Archive:
         if len(self.files) > MOST_FILES:
             raise TooLarge("it has more than %d files" % MOST_FILES)
 
-    def index(self):
+    def index(self) -> bool:
         at, last, regular, place = 0, "", "", (0, 0)
         while True:
             self.file.seek(at)
@@ -123,10 +127,12 @@ class Archive:
             self.report.find("the archive is empty")
         return bool(self.files)
 
-    def sha256(self, name):
-        return self.sha256_at(*self.files[name])
+    def sha256(self, name: str) -> str:
+        place = self.files[name]
+        if place not in self.digests:
+            self.digests[place] = self.sha256_at(*place)
+        return self.digests[place]
 
-    @remembered
     def sha256_at(self, at: int, left: int) -> str:
         self.file.seek(at)
         digest = hashlib.sha256()
@@ -136,7 +142,7 @@ class Archive:
             left -= len(part)
         return digest.hexdigest()
 
-    def read(self, name):
+    def read(self, name: str) -> bytes:
         if name not in self.files:
             raise Unreadable(name + " is missing")
         at, size = self.files[name]
@@ -146,13 +152,13 @@ class Archive:
         self.file.seek(at)
         return self.file.read(size)
 
-    def json(self, name):
+    def json(self, name: str) -> Any:
         try:
             return from_json(self.read(name))
         except (ValueError, RecursionError) as error:
             raise Unreadable("%s: %s" % (name, error))
 
-    def lines(self, name):
+    def lines(self, name: str) -> Iterator[Tuple[int, bytes]]:
         """(number from 1, bytes without the line feed); the last one must have one."""
         if name not in self.files:
             raise Unreadable(name + " is missing")
@@ -174,10 +180,13 @@ class Archive:
         if rest or number == 0:
             raise Unreadable("%s:%d: does not end with a line feed" % (name, number + 1))
 
-    def records(self, name, format_, version=1):
-        """(file:line, object); the heading is checked and not given."""
+    def records(self, name: str, format_: str, version: int = 1,
+                containing: bytes = b"") -> Iterator[Record]:
+        """The lines that contain these bytes, as objects. The heading is checked and not given."""
         for number, line in self.lines(name):
-            where = "%s:%d" % (name, number)
+            if number > 1 and containing not in line:
+                continue
+            where = self.where = "%s:%d" % (name, number)
             try:
                 record = from_json(line)
             except (ValueError, RecursionError):
@@ -185,17 +194,17 @@ class Archive:
             if not isinstance(record, dict):
                 raise Unreadable(where + ": not an object")
             if number > 1:
-                yield where, record
+                yield record
             elif record.get("format") != format_ or record.get("version") != version:
                 raise Unreadable("%s: not %s of version %d" % (where, format_, version))
 
 
-def from_json(text):
+def from_json(text: bytes) -> Any:
     """RFC 8259, which has neither NaN nor numbers that no double holds."""
-    if isinstance(text, bytes) and text.startswith(b'{"'):  # as below, without a new decoder
+    if text.startswith(b'{"'):  # as below, without a new decoder
         return DECODER.decode(text.decode("utf-8", "surrogatepass"))
     return json.loads(text, parse_constant=no_number, parse_float=finite)
 
 
-def pretty(value):
+def pretty(value: object) -> str:
     return json.dumps(value, indent=2, sort_keys=True, ensure_ascii=False) + "\n"

@@ -1,13 +1,19 @@
 """Bitcoin addresses, transactions and blocks."""
-from .bech32 import BECH32_STEPS
+import functools
+import operator
+from typing import Callable, List, Tuple
+
 from .hashes import sha256, sha256d, tagged_hash
 
 REGTEST_GENESIS = "0f9188f13cb7b2c71f2a335e3a4fc328bf5beb436012afca590b1a11466e2206"
 BECH32 = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
+BECH32_GENERATORS = (0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)
+BECH32_STEPS = [functools.reduce(operator.xor, (one * (top >> i & 1) for i, one in
+                                                enumerate(BECH32_GENERATORS))) for top in range(32)]
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 
-def script_of_address(address):
+def script_of_address(address: str) -> bytes:
     """Regtest's: bcrt1 (BIP 173, BIP 350), or base58 with versions 111 and 196."""
     if address.startswith("bcrt1"):
         return segwit_script(address)
@@ -24,7 +30,7 @@ def script_of_address(address):
     raise ValueError("address " + address)
 
 
-def segwit_script(address):
+def segwit_script(address: str) -> bytes:
     hrp, data = "bcrt", [BECH32.index(character) for character in address[5:]]
     check = 1
     for value in [ord(c) >> 5 for c in hrp] + [0] + [ord(c) & 31 for c in hrp] + data:
@@ -44,20 +50,20 @@ def segwit_script(address):
 
 
 class Reader:
-    def __init__(self, data):
+    def __init__(self, data: bytes) -> None:
         self.data, self.at = data, 0
 
-    def take(self, size):
+    def take(self, size: int) -> bytes:
         start = self.at
         end = self.at = start + size
         if end > len(self.data):
             raise ValueError("the data is truncated")
         return self.data[start:end]
 
-    def number(self, size):
+    def number(self, size: int) -> int:
         return int.from_bytes(self.take(size), "little")
 
-    def compact(self):
+    def compact(self) -> int:
         first = self.take(1)[0]
         if first < 253:
             return first
@@ -67,11 +73,11 @@ class Reader:
             raise ValueError("a length is not minimally encoded")
         return value
 
-    def counted(self):
+    def counted(self) -> bytes:
         return self.take(self.compact())
 
 
-def compact(value):
+def compact(value: int) -> bytes:
     if value < 253:
         return bytes([value])
     for mark, size in ((253, 2), (254, 4), (255, 8)):
@@ -83,7 +89,7 @@ def compact(value):
 class Transaction:
     """Inputs are (outpoint text, 36 bytes, script, sequence); outputs (amount, script)."""
 
-    def __init__(self, reader):
+    def __init__(self, reader: Reader) -> None:
         start = reader.at
         self.version = reader.take(4)
         count = reader.compact()
@@ -92,10 +98,10 @@ class Transaction:
             if reader.number(1) != 1:
                 raise ValueError("unknown transaction flag")
             count = reader.compact()
-        body = reader.at - len(compact(count))
+        inputs_at = reader.at - len(compact(count))
         self.inputs = [self.read_input(reader) for _ in range(count)]
         self.outputs = [(reader.number(8), reader.counted()) for _ in range(reader.compact())]
-        body = reader.data[body:reader.at]
+        body = reader.data[inputs_at:reader.at]
         self.witness = [[reader.counted() for _ in range(reader.compact())]
                         for _ in range(count)] if witness else [[] for _ in range(count)]
         if witness and not any(self.witness):
@@ -107,16 +113,16 @@ class Transaction:
         self.txid = self.hash[::-1].hex()
 
     @staticmethod
-    def read_input(reader):
+    def read_input(reader: Reader) -> Tuple[str, bytes, bytes, bytes]:
         raw = reader.take(36)
         outpoint = "%s:%d" % (raw[31::-1].hex(), int.from_bytes(raw[32:], "little"))
         return outpoint, raw, reader.counted(), reader.take(4)
 
-    def outputs_hash(self, hash_):
+    def outputs_hash(self, hash_: Callable[[bytes], bytes]) -> bytes:
         return hash_(b"".join(amount.to_bytes(8, "little") + compact(len(script)) + script
                               for amount, script in self.outputs))
 
-    def taproot_sighashes(self, prevouts):
+    def taproot_sighashes(self, prevouts: List[Tuple[int, bytes]]) -> List[bytes]:
         """BIP 341, key path, SIGHASH_DEFAULT, no annex; one a input."""
         common = b"\0\0" + self.version + self.lock_time
         common += sha256(b"".join(raw for _, raw, _, _ in self.inputs))
@@ -127,7 +133,7 @@ class Transaction:
         return [tagged_hash("TapSighash", common + i.to_bytes(4, "little"))
                 for i in range(len(self.inputs))]
 
-    def segwit_sighashes(self, prevouts):
+    def segwit_sighashes(self, prevouts: List[Tuple[int, bytes]]) -> List[bytes]:
         """BIP 143, P2WPKH, SIGHASH_ALL."""
         start = self.version + sha256d(b"".join(raw for _, raw, _, _ in self.inputs))
         start += sha256d(b"".join(sequence for _, _, _, sequence in self.inputs))
@@ -137,7 +143,7 @@ class Transaction:
                 for (_, raw, _, sequence), (amount, script) in zip(self.inputs, prevouts)]
 
 
-def parse_transaction(text):
+def parse_transaction(text: str) -> Transaction:
     reader = Reader(bytes.fromhex(text))
     transaction = Transaction(reader)
     if reader.at != len(reader.data):
@@ -145,7 +151,7 @@ def parse_transaction(text):
     return transaction
 
 
-def bitcoin_merkle(hashes):
+def bitcoin_merkle(hashes: List[bytes]) -> bytes:
     while len(hashes) > 1:
         if len(hashes) % 2:
             hashes = hashes + hashes[-1:]
@@ -155,7 +161,7 @@ def bitcoin_merkle(hashes):
 
 
 class Block:
-    def __init__(self, data):
+    def __init__(self, data: bytes) -> None:
         reader = Reader(data)
         header = reader.take(80)
         self.hash = sha256d(header)[::-1].hex()
@@ -168,7 +174,7 @@ class Block:
         if reader.at != len(data) or not self.transactions:
             raise ValueError("the block is empty or has extra bytes")
 
-    def defect(self):
+    def defect(self) -> str:
         txids = [tx.hash for tx in self.transactions]
         if len(set(txids)) != len(txids):
             return "holds a transaction twice"
@@ -178,7 +184,7 @@ class Block:
             return "has a hash above its target"
         return self.witness_defect()
 
-    def witness_defect(self):
+    def witness_defect(self) -> str:
         """BIP 141: the coinbase commits to the witnesses, which no txid does."""
         if not any(any(tx.witness) for tx in self.transactions):
             return ""

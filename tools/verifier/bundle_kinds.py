@@ -1,27 +1,25 @@
 """Selects the checks for a bundle by the files that it holds."""
-from typing import Optional, Tuple, Union
+from typing import Optional, Tuple
 
 from .archive_limits import Readable
 from .ceremonies import verify_ceremonies
 from .compression import open_archive
-from .exploration import Explored, verify_exploration
+from .exploration import verify_exploration
 from .formats import CEREMONIES, EXPLORATION, FIRST_RULES
-from .record_types import Verdict
+from .record_fields import Record
 from .report import Report
 from .run_bundle import verify_run
 
-Stated = Union[Verdict, Explored, None]
 
-
-def verify(file: Readable, trusted: Optional[str], first: bool, report: Report,
+def verify(file: Readable, trusted: Optional[str], report: Report,
            governance: Optional[str] = None,
-           min_rules: int = FIRST_RULES) -> Tuple[Stated, Optional[str]]:
-    """The verdict as stated, and the fingerprint of the signer; None where there is none."""
+           min_rules: int = FIRST_RULES) -> Tuple[Record, Optional[str]]:
+    """The verdict as stated, and the fingerprint of the signer."""
     with open_archive(file, report) as archive:
         if not archive:
-            return None, None
+            return {}, None
         if EXPLORATION in archive.files:
             return verify_exploration(archive, trusted, report, governance, min_rules)
         if CEREMONIES in archive.files:
-            return None, verify_ceremonies(archive, trusted, report, governance)
+            return {}, verify_ceremonies(archive, trusted, report, governance)
         return verify_run(archive, trusted, report, governance, min_rules)

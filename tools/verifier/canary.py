@@ -6,7 +6,7 @@ import itertools
 import os
 import re
 import stat
-from typing import BinaryIO, Iterator, List, Optional, TypedDict, cast
+from typing import BinaryIO, Iterator, List, Optional
 
 from .archive import from_json
 from .archive_limits import READ_BYTES
@@ -14,37 +14,18 @@ from .ceremonies import require
 from .compression import open_archive
 from .ed25519 import ed25519_verify
 from .findings import MISREAD, FirstFinding
+from .formats import VERDICTS
 from .hashes import sha256
 from .manifest import PUBLIC_KEY
-from .record_fields import integer, text
-from .record_types import Record, Verdict
+from .record_fields import Record, integer, text
 from .report import LaterRules, Report, TooLarge
 from .run_bundle import verify_run
-from .scratch import Spool
+from .scratch import Table
 from .statement import fingerprint, key_of_pem, open_envelope, pre_authentication
 
 SEGMENT_TYPE = "urn:quorum-roulette:segment:1"
 MOST_LINK_BYTES = 64 << 10
-VERDICTS = ("pass", "fail", "inconclusive")
 SEGMENT_RESULTS = (*VERDICTS, "error", "interrupted")
-
-
-class Link(TypedDict):
-    """What the canary signed about one segment, and the SHA-256 of that link."""
-    chain: str
-    segment: int
-    previous: str
-    experiment: str
-    run: str
-    seed: int
-    started: int
-    ended: int
-    result: str
-    reason: str
-    alarms: int
-    bundle: str
-    pruned_through: int
-    hash: str
 
 
 def open_regular(path: str) -> BinaryIO:
@@ -53,7 +34,7 @@ def open_regular(path: str) -> BinaryIO:
     return open(path, "rb")
 
 
-def open_link(data: bytes, key: bytes) -> Link:
+def open_link(data: bytes, key: bytes) -> Record:
     """What a link that this key signed states about its segment."""
     require(len(data) <= MOST_LINK_BYTES, "larger than 64 KiB")
     opened = open_envelope(data)
@@ -76,18 +57,18 @@ def open_link(data: bytes, key: bytes) -> Link:
            "predicate": link}
     require(statement == due and link["result"] in SEGMENT_RESULTS and
             link["pruned_through"] < link["segment"], "it has an unknown key or value")
-    return cast(Link, {**link, "hash": sha256(data).hex(), "experiment": digest})
+    return {**link, "hash": sha256(data).hex(), "experiment": digest}
 
 
 class Canary:
     """The folder of `roulette canary`: a chain of signed links, and the bundles that they name."""
-    links: Spool[Link]
 
     def __init__(self, folder: str, report: Report, governance: Optional[str],
                  min_rules: int) -> None:
         self.folder, self.report = folder, report
         self.governance, self.min_rules = governance, min_rules
-        self.links, self.signer, self.pruned = Spool(), "", 0
+        self.links: Table[int, Record] = Table()  # from 0 on
+        self.signer, self.pruned = "", 0
 
     def read(self, name: str) -> bytes:
         with open_regular(os.path.join(self.folder, name)) as file:
@@ -109,8 +90,8 @@ class Canary:
         self.load_links(key)
         if not self.links:
             return report.find("chain: it has no valid link")
-        last = self.links[-1]
-        if head and not any(link["hash"] == head for link in self.links):
+        last = self.links[len(self.links) - 1]
+        if head and not any(link["hash"] == head for link in self.links.values()):
             report.find("chain: no link has the hash of --head: it was shortened or replaced")
         for name in (one for one in bundles if one.endswith(".tar.gz")):
             if not re.match(r"(?!0{8})[0-9]{8}\.tar\.gz\Z", name):
@@ -120,7 +101,7 @@ class Canary:
             elif int(name[:8]) > last["segment"]:
                 report.unverified.append("bundles/%s has no link: the canary has not finished it, "
                                          "or the link was removed" % name)
-        for link in self.links:
+        for link in self.links.values():
             self.check_bundle(link, last["pruned_through"])
         report.count("links of the chain", len(self.links))
         if self.pruned:
@@ -129,8 +110,8 @@ class Canary:
                                 "links state")
         if not head:
             report.unchecked.append("that the newest segments were not removed (use --head)")
-        results = collections.Counter(link["result"] for link in self.links)
-        same = itertools.groupby(self.links, lambda link: link["experiment"])
+        results = collections.Counter(link["result"] for link in self.links.values())
+        same = itertools.groupby(self.links.values(), lambda link: link["experiment"])
         changes = ["segment %d: the experiment changed" % next(links)["segment"]
                    for _, links in same][1:]
         report.segments = ["head: " + last["hash"], *changes, "segments stated: " + ", ".join(
@@ -149,10 +130,10 @@ class Canary:
             else:
                 for defect in self.link_defects(name, link):
                     self.report.find("%s: %s" % (name, defect))
-                self.links.append(link)
+                self.links[len(self.links)] = link
 
-    def link_defects(self, name: str, link: Link) -> Iterator[str]:
-        before = self.links[-1] if self.links else cast(Link, {"segment": 0, "hash": ""})
+    def link_defects(self, name: str, link: Record) -> Iterator[str]:
+        before = self.links.get(len(self.links) - 1, {"segment": 0, "hash": ""})
         if name != "chain/%08d.dsse.json" % link["segment"]:
             yield "it is the link of segment %d" % link["segment"]
         elif link["segment"] != before["segment"] + 1:
@@ -166,7 +147,7 @@ class Canary:
         if link["result"] == "pass" and (not link["bundle"] or link["alarms"]):
             yield "it states a pass without a bundle, or despite an alarm"
 
-    def check_bundle(self, link: Link, pruned_through: int) -> None:
+    def check_bundle(self, link: Record, pruned_through: int) -> None:
         name, inner = "bundles/%08d.tar.gz" % link["segment"], Report(self.report.first)
         try:
             with open_regular(os.path.join(self.folder, name)) as file:
@@ -192,7 +173,7 @@ class Canary:
                                            % name)
         self.report.include(name, inner)
 
-    def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
+    def check_run(self, link: Record, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()
         for part in iter(lambda: file.read(READ_BYTES), b""):
             digest.update(part)
@@ -205,7 +186,6 @@ class Canary:
             verdict, _ = verify_run(archive, self.signer, report, self.governance, self.min_rules)
         if report.findings:
             return
-        verdict = cast(Verdict, verdict)  # a bundle without one has a finding
         if (archive.run, verdict.get("seed")) != (link["run"], link["seed"]):
             report.find("its link names another run or seed")
         if verdict["verdict"] != link["result"] and \

@@ -1,7 +1,7 @@
 """Verifies a bundle of key ceremonies (docs/cluster/keys.md)."""
 import math
 import time
-from typing import Dict, List, Optional, Set, TypedDict, cast
+from typing import Dict, List, Optional, Set, cast
 
 from .archive import Archive, pretty
 from .bip340_ecdsa import Curve, taproot_output
@@ -12,35 +12,12 @@ from .formats import CEREMONIES
 from .hashes import tagged_hash
 from .left_out import logged_renewals
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
-from .record_fields import canonical, is_whole
-from .record_types import Record, Results, StatedInvariant
+from .record_fields import Record, canonical, is_whole
 from .report import LaterRules, Report
 from .statement import check_envelope, check_time_stamp
 
 MOST_CEREMONY_BYTES, MOST_EPOCHS, MOST_MEMBERS, LATEST_TIME = 32 << 20, 10000, 128, 253402300799
 Point = Optional[Affine]  # None: infinity
-
-
-class StatedCeremony(TypedDict):
-    share_epoch: int
-    recovery: str
-    acknowledgements: List[str]
-    test_signatures: List[str]
-
-
-class RestoreReceipt(TypedDict):
-    signer: int
-    share_epoch: int
-    time: int
-    signature: str
-
-
-class StatedCeremonies(TypedDict):
-    """ceremonies.json"""
-    threshold_key: str
-    configured_epochs: List[int]
-    ceremonies: List[StatedCeremony]
-    restores: List[RestoreReceipt]
 
 
 def require(holds: object, otherwise: str) -> None:
@@ -150,11 +127,11 @@ def canonical_history(stated: Record) -> Record:
 class KeyHistory:
     """Checks every signature in ceremonies.json. Raises ValueError at the first that fails."""
 
-    def __init__(self, stated: StatedCeremonies) -> None:
+    def __init__(self, stated: Record) -> None:
         require(stated["ceremonies"], "there is no ceremony")
         self.key = bytes.fromhex(stated["threshold_key"])
         self.lines = ["wallet output key: " + taproot_output(self.key).hex()]
-        self.tests: List[StatedInvariant] = []
+        self.tests: List[Record] = []
         self.sessions: Set[bytes] = set()
         self.shares: Dict[int, List[bytes]] = {}
         proofs = {one["share_epoch"]: one for one in stated["ceremonies"]}
@@ -169,10 +146,10 @@ class KeyHistory:
         self.lines += ["share epochs in the signers' configurations, as the operator states: " +
                        (", ".join(map(str, stated["configured_epochs"])) or "unknown"),
                        "share epochs without a ceremony: %d" % (last - len(proofs))]
-        self.results: Results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
-                                 "invariants": self.tests}
+        self.results = {"verdict": "pass" if last == len(proofs) else "inconclusive",
+                        "invariants": self.tests}
 
-    def add_epoch(self, epoch: int, proof: Optional[StatedCeremony]) -> None:
+    def add_epoch(self, epoch: int, proof: Optional[Record]) -> None:
         name = "share epoch %d" % epoch
         self.tests.append({"id": name, "status": "pass" if proof else "inconclusive"})
         if not proof:
@@ -191,7 +168,7 @@ class KeyHistory:
         self.lines += ["  host key of signer-%d: %s" % (i, key.hex())
                        for i, key in enumerate(ceremony.host_keys)]
 
-    def add_restore(self, receipt: RestoreReceipt) -> None:
+    def add_restore(self, receipt: Record) -> None:
         signer, epoch, at = receipt["signer"], receipt["share_epoch"], receipt["time"]
         name = "restore of signer-%d in share epoch %d at %s" % (
             signer, epoch, time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(at)))

@@ -4,21 +4,23 @@ import os
 import re
 import sys
 import traceback
+from typing import Any, List, Optional
 
 from .archive import no_archive
 from .bundle_kinds import verify
 from .canary import Canary
 from .findings import FirstFinding, Unreadable
 from .formats import FIRST_RULES
-from .left_out import LogText
+from .left_out import log_entries
 from .manifest import AUDIT
 from .output import USAGE, VisibleText, say
+from .record_fields import Record
 from .report import LaterRules, Report, TooLarge
 from .scratch import ScratchError
 from .trusted_key import trusted_of
 
 
-def main(arguments):
+def main(arguments: List[str]) -> int:
     words, trust, governance, first = [], None, None, False
     arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
     while arguments:
@@ -54,11 +56,12 @@ def main(arguments):
     try:
         if log_folder is not None:
             with open(os.path.join(log_folder, AUDIT), "rb") as file:
-                report.audit_log = LogText(file.read()).entries()
+                report.audit_log = log_entries(file.read())
     except (OSError, Unreadable) as error:
         print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
         return 2
-    verdict = signer = None
+    verdict: Record = {}
+    signer: Optional[str] = None
     try:
         if is_canary:
             canary = Canary(words[0], report, governance, min_rules)
@@ -70,7 +73,7 @@ def main(arguments):
                 if why:
                     print("%s: %s" % (words[0], why), file=sys.stderr)
                     return 2
-                verdict, signer = verify(file, trusted, first, report, governance, min_rules)
+                verdict, signer = verify(file, trusted, report, governance, min_rules)
     except FirstFinding:
         pass
     except (LaterRules, TooLarge) as error:
@@ -102,13 +105,13 @@ def main(arguments):
     return code
 
 
-def run(arguments):
+def run(arguments: List[str]) -> int:
     """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
     try:
-        for stream in (sys.stdout, sys.stderr):
-            if stream is not None:
-                stream.reconfigure(errors="backslashreplace")
-        sys.stdout, sys.stderr = (one and VisibleText(one) for one in (sys.stdout, sys.stderr))
+        streams: List[Any] = [sys.stdout, sys.stderr]
+        for stream in filter(None, streams):
+            stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and VisibleText(one) for one in streams)
         return main(arguments)
     except Exception:  # pylint: disable=broad-except
         try:

@@ -2,8 +2,9 @@
 import functools
 from typing import List, NamedTuple, Optional, Sequence, Tuple, cast
 
-from .signature_batch import WINDOW
-
+WINDOW = 6  # bits; a table of 43 * 63 points makes one product 43 additions and no doubling
+WIDE_WINDOW = 9  # 29 additions, for a table of five times the size
+LONG_HISTORY_BYTES = 2 << 20  # from here on, the larger tables save time
 P = 2**256 - 2**32 - 977
 N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
@@ -27,6 +28,10 @@ P256 = Domain(2**256 - 2**224 + 2**192 + 2**96 - 1, -3,
               (0x6B17D1F2E12C4247F8BCE6E563A440F277037D812DEB33A0F4A13945D898C296,
                0x4FE342E2FE1A7F9B8EE7EB4A7C0F9E162BCE33576B315ECECBB6406837BF51F5),
               0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551)
+
+
+def window_for(history_bytes: int) -> int:
+    return WIDE_WINDOW if history_bytes >= LONG_HISTORY_BYTES else WINDOW
 
 
 def jacobian_double(point: Jacobian, curve: Domain) -> Jacobian:

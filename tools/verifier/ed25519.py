@@ -4,11 +4,8 @@ import hashlib
 import itertools
 from typing import List, Tuple, cast
 
-from .curves import inverses
-from .ed25519_points import ED_BASE, ED_D, ED_L, ED_P, ed_add, ed_decode, ed_encode
-from .signature_batch import WINDOW
-
-EdPoint = Tuple[int, int, int, int]  # extended coordinates
+from .curves import WINDOW, inverses
+from .ed25519_points import ED_BASE, ED_D, ED_L, ED_P, EdPoint, ed_add, ed_decode, ed_encode
 
 
 @functools.lru_cache(maxsize=8)

@@ -1,11 +1,14 @@
 """The points of Ed25519: encoding and addition (RFC 8032, 5.1)."""
+from typing import Optional, Tuple
+
+EdPoint = Tuple[int, int, int, int]  # extended coordinates
 ED_P = 2**255 - 19
 ED_L = 2**252 + 27742317777372353535851937790883648493
 ED_D = -121665 * pow(121666, -1, ED_P) % ED_P
 ED_ROOT_OF_MINUS_1 = pow(2, (ED_P - 1) // 4, ED_P)
 
 
-def ed_decode(text):
+def ed_decode(text: bytes) -> Optional[EdPoint]:
     """A point as extended coordinates (X, Y, Z, T); None for what encodes none."""
     y = int.from_bytes(text, "little")
     sign, y = y >> 255, y & (2**255 - 1)
@@ -24,14 +27,14 @@ def ed_decode(text):
     return (x, y, 1, x * y % ED_P)
 
 
-def ed_encode(point):
+def ed_encode(point: EdPoint) -> bytes:
     x, y, z, _ = point
     inverse = pow(z, -1, ED_P)
     x, y = x * inverse % ED_P, y * inverse % ED_P
     return (y | (x & 1) << 255).to_bytes(32, "little")
 
 
-def ed_add(p, q):
+def ed_add(p: EdPoint, q: EdPoint) -> EdPoint:
     a = (p[1] - p[0]) * (q[1] - q[0]) % ED_P
     b = (p[1] + p[0]) * (q[1] + q[0]) % ED_P
     c = 2 * p[3] * q[3] * ED_D % ED_P

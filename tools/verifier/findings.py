@@ -1,5 +1,5 @@
 """The exceptions that end a check, and those that a malformed record can raise."""
-MOST_LISTED = 20  # of one invariant; the others are counted
+MOST_LISTED = 20  # violations of one claim
 
 
 class FirstFinding(Exception):

@@ -1,15 +1,16 @@
 """The audit log: its chain, its signatures, and the rules that allowed the run."""
 import json
 import re
+from typing import Dict, List, Optional, Set, Tuple
 
-from .archive import from_json
+from .archive import Archive, from_json
 from .ed25519 import ed25519_verify
 from .findings import MISREAD
 from .hashes import sha256
 from .manifest import AUDIT
 from .permissions import MAY, exploration_defect, states_bounds
-from .record_fields import is_whole, text
-from .record_types import Record
+from .record_fields import Record, is_whole, text
+from .report import Report
 
 AUDIT_HEADING = b'{"format":"roulette-audit","version":1}'
 LONGEST_ENTRY = 1 << 16
@@ -31,8 +32,10 @@ class Forbidden(Exception):
 class People:
     """Of the log's first entry, or of a change that came into force."""
 
-    def __init__(self, told):
-        self.told, self.roles, self.keys = told, {}, {}
+    def __init__(self, told: Record) -> None:
+        self.told = told
+        self.roles: Dict[str, str] = {}
+        self.keys: Dict[str, bytes] = {}
         if set(told) != {"format", "version", "approvals_needed", "approvals_for", "people"} or \
                 (told["format"], told["version"]) != ("roulette-people", 1):
             raise Forbidden("people: not roulette-people of version 1")
@@ -54,16 +57,16 @@ class People:
                 not is_whole(self.needed) or not 1 <= self.needed <= approvers:
             raise Forbidden("people: the number of operators, approvers or people is not valid")
 
-    def changed_by(self, other):
+    def changed_by(self, other: "People") -> Set[str]:
         """Who is there now and would be removed, or have another key or role."""
         return {name for name in self.roles if (self.roles[name], self.keys[name]) !=
                 (other.roles.get(name), other.keys.get(name))}
 
-    def let_change(self, other, signers):
+    def let_change(self, other: "People", signers: Set[str]) -> bool:
         """Whoever could allow a run together, else all but the one who is changed."""
         others = set(self.roles) - self.changed_by(other)
 
-        def could_run(names):
+        def could_run(names: Set[str]) -> bool:
             roles = [self.roles[name] for name in names]
             return "operator" in roles and roles.count("approver") >= self.needed
         return could_run(others & signers) or \
@@ -73,14 +76,20 @@ class People:
 
 class Governance:
     """The audit log of a bundle: its chain and signatures, and what its entries add up to."""
+    people: People  # from the first entry on
 
-    def __init__(self, archive):
-        self.findings, self.entries, self.hashes = [], [], {}
-        self.people, self.lever, self.plans, self.runs, self.last_at = None, None, {}, {}, 0
-        self.orders, self.proposals, self.first_people = {}, {}, None
-        self.line, self.due = 0, 1
-        text = archive.read(AUDIT)
-        lines = text.split(b"\n")
+    def __init__(self, log: bytes) -> None:
+        self.findings: List[str] = []
+        self.entries: List[Record] = []
+        self.hashes: Dict[int, bytes] = {}  # this and the next four by the number of their entry
+        self.plans: Dict[int, Record] = {}
+        self.runs: Dict[int, Record] = {}
+        self.orders: Dict[int, Record] = {}
+        self.proposals: Dict[int, Record] = {}
+        self.first_people: Optional[People] = None
+        self.lever: Optional[str] = None  # who engaged it; empty if that is not known
+        self.line, self.due, self.last_at = 0, 1, 0
+        lines = log.split(b"\n")
         torn = lines.pop()
         for line in lines:
             self.take(line)
@@ -90,11 +99,11 @@ class Governance:
         if torn:
             self.findings.append(AUDIT + ": its last line is cut short")
 
-    def find(self, what):
+    def find(self, what: str) -> None:
         self.findings.append("%s:%d: %s" % (AUDIT, self.line, what))
 
     @staticmethod
-    def parse(line):
+    def parse(line: bytes) -> Optional[Tuple[Record, str, bytes]]:
         """(entry, its text, signature) of the one spelling; None."""
         try:
             told = from_json(line)
@@ -110,7 +119,7 @@ class Governance:
             return None
         return (entry, text, signature) if good else None
 
-    def take(self, line):
+    def take(self, line: bytes) -> None:
         self.line += 1
         if self.line == 1:
             self.hashes[0] = sha256(line)
@@ -137,7 +146,7 @@ class Governance:
                           (entry["number"], entry["act"]))
         self.entries.append(entry)
 
-    def check_place(self, entry):
+    def check_place(self, entry: Record) -> None:
         number = entry["number"]
         if number == self.due + 1:
             self.find("entry %d is missing" % self.due)
@@ -153,7 +162,7 @@ class Governance:
         self.hashes.setdefault(number, entry["hash"])
         self.due = max(self.due, number + 1)
 
-    def check_signature(self, entry, text, signature):
+    def check_signature(self, entry: Record, text: str, signature: bytes) -> None:
         if entry["number"] == 1 and "people" in entry["facts"]:
             try:
                 self.first_people = People(entry["facts"]["people"])
@@ -167,15 +176,15 @@ class Governance:
                                              signature):
             self.find("entry %d has no valid signature by %s" % (entry["number"], entry["who"]))
 
-    def key_for(self, entry):
+    def key_for(self, entry: Record) -> Optional[bytes]:
         if "order" in entry["facts"]:
             number = entry["facts"]["order"]
             return self.orders[number]["key"] if is_whole(number) and number in self.orders \
                 else None
-        return self.people.keys.get(entry["who"]) if self.people else None
+        return self.people.keys.get(entry["who"]) if hasattr(self, "people") else None
 
     # ---- the rules
-    def allow(self, entry):
+    def allow(self, entry: Record) -> None:
         act, who = entry["act"], entry["who"]
         if (entry["number"] == 1) != (act == "founded"):
             raise Forbidden("only the first entry may list the people, and it must")
@@ -197,12 +206,12 @@ class Governance:
             rule(entry)
         self.last_at = entry["at"]
 
-    def found(self, entry):
+    def found(self, entry: Record) -> None:
         self.people = People(entry["facts"]["people"])
         if entry["who"] not in self.people.roles:
             raise Forbidden("%s is not registered in this log" % entry["who"])
 
-    def propose(self, entry):
+    def propose(self, entry: Record) -> None:
         people = People(entry["facts"]["people"])
         if people.told == self.people.told:
             raise Forbidden("the proposal changes nothing")
@@ -212,7 +221,7 @@ class Governance:
         self.proposals[entry["number"]] = {"people": people, "hash": entry["hash"],
                                            "signers": {entry["who"]}}
 
-    def agree(self, entry):
+    def agree(self, entry: Record) -> None:
         number, who = entry["facts"]["proposal"], entry["who"]
         if not is_whole(number) or number not in self.proposals:
             raise Forbidden("there is no open proposal %s: an accepted change closes all other "
@@ -233,7 +242,7 @@ class Governance:
             order["used"] = order["used"] or order["by"] in changed
         self.people, self.proposals = proposal["people"], {}
 
-    def order(self, entry):
+    def order(self, entry: Record) -> None:
         """One run, asked for in a browser: its entries are signed by a key of its own."""
         facts = entry["facts"]
         for key, what in DEED:
@@ -245,7 +254,7 @@ class Governance:
         self.orders[entry["number"]] = {"facts": facts, "by": entry["who"], "used": False,
                                         "key": bytes.fromhex(facts["key"])}
 
-    def check_order(self, entry):
+    def check_order(self, entry: Record) -> None:
         """What the key of an order may sign."""
         facts, number = entry["facts"], entry["facts"].get("order", 0)
         if not is_whole(number) or number == 0:
@@ -267,7 +276,7 @@ class Governance:
             if facts[key] != order["facts"][key]:
                 raise Forbidden("order %d is for another %s" % (number, what))
 
-    def plan(self, entry):
+    def plan(self, entry: Record) -> None:
         facts = entry["facts"]
         for key, what in DEED:
             if key not in facts:
@@ -280,7 +289,7 @@ class Governance:
         self.plans[entry["number"]] = {"facts": facts, "hash": entry["hash"], "approvers": set(),
                                        "run": 0, "seeds": set()}
 
-    def approve(self, entry):
+    def approve(self, entry: Record) -> None:
         number, who = entry["facts"].get("plan", 0), entry["who"]
         if not is_whole(number) or number not in self.plans:
             raise Forbidden("there is no plan %s" % number)
@@ -295,9 +304,9 @@ class Governance:
             raise Forbidden("%s has approved plan %d already" % (who, number))
         plan["approvers"].add(who)
 
-    def run(self, entry):
+    def run(self, entry: Record) -> None:
         facts = entry["facts"]
-        if self.lever:
+        if self.lever is not None:
             raise Forbidden("the lever is engaged")
         number = facts.get("plan", 0)
         if not is_whole(number) or number == 0:
@@ -314,7 +323,7 @@ class Governance:
                                       "facts": facts, "order": order, "at": entry["at"],
                                       "took_s": facts.get("duration_s")}
 
-    def use_plan(self, number, entry):
+    def use_plan(self, number: int, entry: Record) -> None:
         if number not in self.plans:
             raise Forbidden("there is no plan %d" % number)
         plan = self.plans[number]
@@ -346,7 +355,7 @@ class Governance:
         plan["seeds"].add(entry["facts"]["seed"])
 
     @staticmethod
-    def check_search(number, plan, deed):
+    def check_search(number: int, plan: Record, deed: Record) -> None:
         """Only the steps that approvers saw, each seed once, with no more down at once."""
         facts = plan["facts"]
         for key in ("kind", "duration_s", "place"):
@@ -364,7 +373,7 @@ class Governance:
         if deed["seed"] in plan["seeds"]:
             raise Forbidden("plan %d was run with this seed before" % number)
 
-    def withdraw(self, entry):
+    def withdraw(self, entry: Record) -> None:
         number = entry["facts"]["withdrawn"]
         if not is_whole(number) or number not in self.orders or \
                 self.orders[number]["by"] != entry["who"]:
@@ -373,7 +382,7 @@ class Governance:
             raise Forbidden("order %d was already used" % number)
         self.orders[number]["used"] = True
 
-    def close(self, entry):
+    def close(self, entry: Record) -> None:
         if entry["act"] == "stopped" and "withdrawn" in entry["facts"]:
             self.withdraw(entry)
             return
@@ -390,7 +399,7 @@ class Governance:
             run["took_s"] = entry["at"] - run["at"]
 
     def take_verdict(self, entry: Record) -> None:
-        number, verdict, digest = map(entry["facts"].get, ("run", "verdict", "journal"))
+        number, verdict, digest = [entry["facts"].get(one) for one in ("run", "verdict", "journal")]
         run = self.runs.get(number) if is_whole(number) else None
         if not run or run["who"] != entry["who"] or not run["ended"]:
             raise Forbidden("it names no ended run of " + entry["who"])
@@ -402,22 +411,22 @@ class Governance:
             raise Forbidden("it does not state a verdict and a digest")
         run["verdict"] = verdict
 
-    def engage(self, entry):
+    def engage(self, entry: Record) -> None:
         text(entry["facts"], "reason")
         if self.lever is None:
-            self.lever = (entry["who"] if entry["act"] == "lever-engaged" else "",)
+            self.lever = entry["who"] if entry["act"] == "lever-engaged" else ""
 
-    def release(self, entry):
+    def release(self, entry: Record) -> None:
         if self.lever is None:
             raise Forbidden("the lever is not engaged")
-        if self.lever[0] == entry["who"]:
+        if self.lever == entry["who"]:
             raise Forbidden("the lever must be released by another person")
-        if not self.lever[0] and self.people.roles[entry["who"]] != "approver":
+        if not self.lever and self.people.roles[entry["who"]] != "approver":
             raise Forbidden("only an approver can release a lever that was engaged anonymously")
         self.lever = None
 
     # ---- the run beside it
-    def judge(self, archive):
+    def judge(self, archive: Archive) -> str:
         """By whose rules this run was allowed: words for people."""
         if self.findings:
             return ""
@@ -446,17 +455,17 @@ class Governance:
         return "run by %s, %s" % (run["who"], "approved by " + ", ".join(approvers) if approvers
                                   else "no approval needed")
 
-    def fingerprint(self):
+    def fingerprint(self) -> str:
         return "SHA256:" + self.entries[0]["hash"].hex() if self.entries else "none"
 
 
-def check_governance(archive, report, asked):
+def check_governance(archive: Archive, report: Report, asked: Optional[str]) -> None:
     if AUDIT not in archive.files:
         report.allowed = "no governance (no approval was required or recorded)"
         if asked:
             report.find(AUDIT + " is missing: the run was not under governance")
         return
-    log = Governance(archive)
+    log = Governance(archive.read(AUDIT))
     words = log.judge(archive)
     report.allowed = "the audit log %s, %s" % (log.fingerprint(), words)
     report.count("entries of the audit log", len(log.entries))

@@ -1,43 +1,77 @@
-"""The clients' requests and their outcomes, as history.ndjson records them."""
+"""What the records of every run have: their digests, their ends, and the clients' requests."""
 import re
-from typing import Optional, Tuple, cast
+from typing import Iterator, Tuple
 
-from .record_fields import GETS, integer, text
-from .record_types import Record
+from .archive import Archive, is_dropping
+from .findings import Unreadable
+from .manifest import AUDIT
+from .record_fields import Record, integer, text
+from .scratch import Table
+
+Violation = Tuple[str, str]  # the claim, and a line that says what violates it
+GETS = ("poll", "resolve")
 
 
-class Request:
-    """A line `invoke` of the history, and its outcome."""
+def check_journal(archive: Archive) -> None:
+    """The run wrote the SHA-256 of each record into journal.json when it ended."""
+    journal = archive.json("journal.json")
+    if journal["format"] != "roulette-run" or journal["version"] not in (2, 3, 4):
+        raise Unreadable("journal.json: not roulette-run of version 2 to 4")
+    for name, digest in journal["records"].items():
+        if name not in archive.files and not is_dropping(name):
+            raise Unreadable("journal.json: it lists %s, which is missing" % name)
+        if not is_dropping(name) and archive.sha256(name) != digest:
+            raise Unreadable("journal.json: %s was changed after the run" % name)
+    for name in archive.files:
+        if (name.startswith("state/") or name in ("environment.json", AUDIT)) and \
+                name not in journal["records"]:
+            raise Unreadable("journal.json: %s was added after the run" % name)
 
-    def __init__(self, where: str, record: Record) -> None:
-        self.where, self.number = where, integer(record, "op")
-        self.invoked, self.key = integer(record, "t_us"), text(record, "key")
-        self.coordinator, self.intent = text(record, "coordinator"), text(record, "intent")
-        if self.intent not in GETS | {"new", "retry", "duplicate", "conflict"}:
-            raise ValueError("unknown intent " + self.intent)
-        self.ended = cast(int, None)  # until end(); a history that leaves it so is not judged
-        self.status: Optional[int] = None
-        self.id = self.state = self.txid = self.problem = self.told = ""
-        self.not_sent = False
-        self.answer_where = ""
 
-    def end(self, where: str, record: Record) -> None:
-        if self.answer_where:
-            raise ValueError("op %d was answered before" % self.number)
-        self.answer_where, self.ended = where, integer(record, "t_us")
-        if record["type"] == "answer":
-            self.status = integer(record, "status")
-            self.id, self.state = record.get("id") or "", record.get("state") or ""
-            self.txid, self.problem = record.get("txid") or "", record.get("problem") or ""
-            self.told = record.get("told") or ""
-        elif record.get("not_sent") is None:  # then a fixed prefix marks it
-            self.not_sent = (record.get("error") or "").startswith("not sent: ")
+def counted_records(archive: Archive, name: str, format_: str) -> Iterator[Record]:
+    """Of a file whose last line says how many records it has."""
+    count, stated = 0, None
+    for record in archive.records(name, format_):
+        if stated is not None:
+            raise ValueError("a line after the end record")
+        if record["record"] == "end":
+            stated = integer(record, "records")
         else:
-            self.not_sent = record["not_sent"] is True
+            count += 1
+            yield record
+    if stated != count:
+        raise ValueError("its record count does not match its end record")
 
-    @property
-    def ok(self) -> bool:
-        return self.status is not None and 200 <= self.status < 300
+
+def history(archive: Archive) -> Iterator[Record]:
+    """Each `key` line, and each `answer` or `no_answer` with the `key` and `intent` it is for."""
+    keys: Table[str, None] = Table()
+    requests: Table[int, Tuple[str, ...]] = Table()  # empty once it has its outcome
+    outcomes, stated = 0, None
+    for record in archive.records("history.ndjson", "roulette-history", 2):
+        kind = record["type"]
+        if stated is not None:
+            raise ValueError("a line after the end record")
+        if kind == "key":
+            if not keys.add(text(record, "key")):
+                raise ValueError("a key that was used before")
+            yield record
+        elif kind == "invoke":
+            if record["key"] not in keys or integer(record, "op") in requests:
+                raise ValueError("op %d is repeated or has no key" % record["op"])
+            requests[record["op"]] = (record["key"], text(record, "intent"))
+        elif kind in ("answer", "no_answer"):
+            if not requests[record["op"]]:
+                raise ValueError("op %d was answered before" % record["op"])
+            record["key"], record["intent"] = requests[record["op"]]
+            requests[record["op"]], outcomes = (), outcomes + 1
+            yield record
+        elif kind == "end":
+            stated = (record["keys"], record["ops"])
+        elif kind not in ("client", "skipped", "behind"):
+            raise ValueError("unknown type " + kind)
+    if stated != (len(keys), len(requests)) or outcomes != len(requests):
+        raise ValueError("the counts in its end record do not match its contents")
 
 
 def big_amount(record: Record, name: str) -> int:
@@ -45,18 +79,3 @@ def big_amount(record: Record, name: str) -> int:
     if not re.fullmatch(r"0|[1-9][0-9]{0,99}", text(record, name)):
         raise ValueError("%s is not an amount" % name)
     return int(record[name])
-
-
-def order_amount(record: Record) -> int:
-    """An order on a chain with a driver has no satoshi."""
-    if "amount" in record and "amount_sat" not in record:
-        return big_amount(record, "amount")
-    return integer(record, "amount_sat")
-
-
-class Operation(Request):
-    def __init__(self, where: str, record: Record) -> None:
-        super().__init__(where, record)
-        self.payload: Optional[Tuple[str, str, int]] = None
-        if self.intent not in GETS:
-            self.payload = (text(record, "account"), text(record, "address"), order_amount(record))

@@ -5,7 +5,7 @@ from typing import Dict, Iterator, List, NamedTuple, Set, Tuple
 
 from .findings import Unreadable
 from .governance import Governance
-from .record_types import Record
+from .record_fields import Record
 
 LONGEST_FOLDER = 78  # of a bundle of ceremonies
 
@@ -18,20 +18,11 @@ class LoggedTrial(NamedTuple):
     journal: str
 
 
-class LogText:
-    """An audit log outside an archive, for Governance to read."""
-
-    def __init__(self, text: bytes) -> None:
-        self.text = text[:text.rfind(b"\n") + 1]  # a crash can leave half an entry
-
-    def read(self, name: str) -> bytes:
-        return self.text
-
-    def entries(self) -> List[Record]:
-        log = Governance(self)
-        if log.findings:
-            raise Unreadable(log.findings[0])
-        return log.entries
+def log_entries(written: bytes) -> List[Record]:
+    log = Governance(written[:written.rfind(b"\n") + 1])  # a crash can leave half an entry
+    if log.findings:
+        raise Unreadable(log.findings[0])
+    return log.entries
 
 
 def logged_trials(entries: List[Record], exploration_id: str) -> List[LoggedTrial]:

@@ -1,11 +1,10 @@
 """Compares every file with the manifest, and the events with their hash chains."""
-import json
+from typing import Dict, List, Optional, Tuple
 
-from .archive import from_json, pretty
+from .archive import Archive, from_json, pretty
 from .findings import Unreadable
-from .formats import SINCE_JOURNAL_4
 from .hashes import sha256
-from .json_spelling import with_shortest_fractions
+from .report import Report
 
 MANIFEST, ENVELOPE, PUBLIC_KEY = "manifest.json", "statement.dsse.json", "operator.pub.pem"
 VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-toolkit/journal.json",
@@ -14,38 +13,11 @@ VIEWS = {"junit.xml", "operations.csv", "report.json", "report.html", "chaos-too
 TIME_STAMP = "statement.tsr"  # beside the manifest, as the envelope that it is of
 IDENTITY = "identity.dsse.json"
 TOP_RECORDS = ["environment.json", "events.ndjson", "experiment.yaml", "faults.ndjson",
-               "history.ndjson", "journal.json", "verdict.json"]
+               "history.ndjson", "journal.json", "verdict.json", "chains.json"]
 AUDIT = "audit.ndjson"  # where a governance folder was in force
-ENVIRONMENT_SAYS = {"cores", "fdatasync_p50_us", "format", "kernel", "machine", "planted_bug",
-                    "programs", "scheme", "version"}
-JOURNAL_SAYS = {"duration_s", "end", "format", "interrupted", "interruption", "memory_mb",
-                "problems", "records", "schedule_hash", "seed", "start", "status", "title",
-                "unasked_exits", "version"}
-PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger",
-            "roulette-signer"}
-VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",
-                "latency_ms", "recovery_ms", "availability", "memory_mb"}
 
 
-def unlike_the_tools(archive, name, says):
-    """Why a JSON file is not one that the tool wrote; empty when it is. Lines that were lost, moved
-    or doubled show in the spelling, or in what it no longer says."""
-    written = archive.read(name)
-    try:
-        told = from_json(written)
-    except (ValueError, RecursionError):
-        return name + " cannot be read"
-    in_order = says is not VERDICT_SAYS  # which is written as a person reads it
-    spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
-    if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
-        return name + " is not in the tool's canonical format"
-    if says is JOURNAL_SAYS and told.get("version") == 4:
-        says = says | SINCE_JOURNAL_4
-    missing = sorted(says - set(told))
-    return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
-
-
-def views_of(manifest):
+def views_of(manifest: bytes) -> Optional[int]:
     """How the views of a bundle are spelled, by number; None where no manifest says it."""
     try:
         told = from_json(manifest)
@@ -57,7 +29,7 @@ def views_of(manifest):
     return views if type(views) is int and 0 < views < 2**63 else None
 
 
-def check_manifest(archive, report, needed):
+def check_manifest(archive: Archive, report: Report, needed: List[str]) -> None:
     if MANIFEST not in archive.files:
         return report.find(MANIFEST + " is missing")
     for name in needed + [ENVELOPE, PUBLIC_KEY]:
@@ -97,17 +69,18 @@ def check_manifest(archive, report, needed):
 class MerkleTree:
     """RFC 6962, 2.1, of leaves as they come."""
 
-    def __init__(self):
-        self.peaks, self.leaves = [], 0
+    def __init__(self) -> None:
+        self.peaks: List[Tuple[int, bytes]] = []
+        self.leaves = 0
 
-    def add(self, leaf):
+    def add(self, leaf: bytes) -> None:
         node, height = sha256(b"\0" + leaf), 0
         while self.peaks and self.peaks[-1][0] == height:
             node, height = sha256(b"\1" + self.peaks.pop()[1] + node), height + 1
         self.peaks.append((height, node))
         self.leaves += 1
 
-    def root(self):
+    def root(self) -> bytes:
         if not self.peaks:
             return sha256(b"")
         node = self.peaks[-1][1]
@@ -116,8 +89,10 @@ class MerkleTree:
         return node
 
 
-def check_chains(archive, report):
-    tree, chains, events = MerkleTree(), {}, {}
+def check_chains(archive: Archive, report: Report) -> None:
+    tree = MerkleTree()
+    chains: Dict[str, bytes] = {}
+    events: Dict[str, int] = {}
     for number, line in archive.lines("events.ndjson"):
         tree.add(line)
         if number == 1:
@@ -129,10 +104,9 @@ def check_chains(archive, report):
             raise Unreadable("events.ndjson:%d: not an object with a process" % number)
         chains[name] = sha256(head + line)
         events[name] = events.get(name, 0) + 1
+    processes = {name: {"events": events[name], "head": chains[name].hex()} for name in chains}
     made = {"format": "roulette-chains", "version": 1, "file": "events.ndjson",
-            "lines": tree.leaves, "merkle_root": tree.root().hex(),
-            "processes": {name: {"events": events[name], "head": chains[name].hex()}
-                          for name in chains}}
+            "lines": tree.leaves, "merkle_root": tree.root().hex(), "processes": processes}
     report.count("events in chains and under the Merkle root", tree.leaves - 1)
     report.count("processes", len(chains))
     text = archive.read("chains.json")
@@ -144,12 +118,12 @@ def check_chains(archive, report):
         old, root = dict(told["processes"]), told["merkle_root"]
     except (ValueError, KeyError, TypeError):
         return report.find("chains.json cannot be read")
-    for name in sorted(set(old) | set(made["processes"])):
-        if name not in made["processes"]:
+    for name in sorted(set(old) | set(processes)):
+        if name not in processes:
             report.find("events.ndjson: the events of %s are missing" % name)
         elif name not in old:
             report.find("events.ndjson: the events of %s have no hash chain" % name)
-        elif old[name] != made["processes"][name]:
+        elif old[name] != processes[name]:
             report.find("events.ndjson: the events of %s do not match their hash chain" % name)
     if root != made["merkle_root"]:
         report.find("events.ndjson: its lines do not match the Merkle root of chains.json")

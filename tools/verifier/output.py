@@ -1,16 +1,16 @@
 """Prints the result."""
 import re
-from typing import Optional, TextIO, Union, cast
+from typing import Optional, TextIO, cast
 
-from .bundle_kinds import Stated
-from .exploration import Explored
-from .findings import MOST_LISTED
-from .formats import CURRENT_RULES, VIEWS_NUMBER
-from .record_types import Verdict
+from .formats import VIEWS_NUMBER
+from .record_fields import Record
 from .report import Report
 
+LEFT_TO_THE_TOOL = ("the rest of the verdict (doubts, waivers, strength, proofs of faults, "
+                    "deadlines, objectives, metrics and other claims): `roulette verify` checks it")
 
-def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optional[str]) -> None:
+
+def say(report: Report, verdict: Record, signer: Optional[str], trusted: Optional[str]) -> None:
     for finding in report.findings:
         print("NOT AUTHENTIC  " + finding)
     for violation in report.violations:
@@ -29,12 +29,13 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
     if report.key_history:
         print(signed, *report.key_history, *report.unconfirmed, sep="\n")
         return
+    print("not checked here: " + LEFT_TO_THE_TOOL)
     if report.segments:
         print(signed, *report.segments, sep="\n")
     else:
-        say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
-    for run in report.changed_today[:MOST_LISTED]:
-        print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
+        print("rules: %d" % report.rules, "allowed by: " + report.allowed, signed, sep="\n")
+        print("verdict stated: %s; %s rules violated: %d" %
+              (verdict["verdict"], report.kind_of_rules, len(report.violations)))
     for line in report.unconfirmed:
         print(line)
     for why in report.unverified:
@@ -43,26 +44,6 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
         print("CHECKED IN PART: the bundle has views of number %d, this file knows those of number "
               "%d: their names and what they say were not checked" %
               (report.other_views, VIEWS_NUMBER))
-
-
-def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) -> None:
-    print("rules: %d" % report.rules)
-    if report.rules < CURRENT_RULES or report.older_wording:
-        print("written by an earlier release: its wording and its views are covered by the "
-              "signature only")
-    if report.strength:
-        print("strength: " + report.strength)
-    for claim in report.waived:
-        print("waived: " + claim)
-    print("allowed by: " + report.allowed)
-    print(signed)
-    print("verdict stated: %s; %s rules violated: %d" %
-          (verdict["verdict"], report.kind_of_rules, len(report.violations)))
-    if report.today:
-        print("under rules %d, which judged the run: %s; under today's rules %d: %s (the worse "
-              "result counts)" % (report.rules, verdict["verdict"], CURRENT_RULES, report.today[0]))
-        for why in report.today[1][:MOST_LISTED]:
-            print("  rules %d: %s" % (CURRENT_RULES, why))
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "

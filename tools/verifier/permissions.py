@@ -1,7 +1,7 @@
 """What each role may log, and which runs the plan of an exploration allows."""
-from typing import Dict, List, Mapping, Set, TypedDict, cast
+from typing import Dict, Set
 
-from .record_fields import is_whole
+from .record_fields import Record, is_whole
 
 MAY: Dict[str, Set[str]] = {
     "viewer": set(), "auditor": {"checkpoint"},
@@ -12,24 +12,7 @@ LOAD_BOUNDS = (("clients", "clients"), ("rate_per_1000_s", "rate_per_s"),
                ("duplicates_per_1000", "duplicate_share"), ("max_amount_sat", "max_amount_sat"))
 
 
-class Bounds(TypedDict):
-    basis: str
-    parts: List[str]
-    kinds: Dict[str, int]  # the longest duration of each kind of fault, in ms
-    load: Dict[str, int]
-
-
-class Deed(TypedDict, total=False):
-    """The facts of a plan, which has `explore`, or of a run, which has `footprint`."""
-    kind: str
-    place: str
-    duration_s: int
-    blast_radius: Dict[str, int]
-    explore: Bounds
-    footprint: Bounds
-
-
-def states_bounds(facts: Mapping[str, object], name: str) -> bool:
+def states_bounds(facts: Record, name: str) -> bool:
     """Whether a plan's `explore` or a run's `footprint` is well formed."""
     def counts(values: object) -> bool:
         return isinstance(values, dict) and all(map(is_whole, values.values()))
@@ -42,9 +25,9 @@ def states_bounds(facts: Mapping[str, object], name: str) -> bool:
         counts(facts.get("blast_radius")) and is_whole(facts.get("duration_s"))
 
 
-def exploration_defect(plan: Deed, run: Deed, remaining_s: int) -> str:
+def exploration_defect(plan: Record, run: Record, remaining_s: int) -> str:
     """Why the plan of an exploration does not allow this run; empty if it does."""
-    allowed, footprint = plan["explore"], cast(Bounds, run.get("footprint"))  # checked next
+    allowed, footprint = plan["explore"], run.get("footprint", {})  # checked next
     if not states_bounds(run, "footprint") or footprint["basis"] != allowed["basis"] or \
             run.get("kind") != plan["kind"]:
         return "explores another file: a run may change only its faults, load, seed and floor"

@@ -4,7 +4,7 @@ from typing import Callable, Dict, List, Optional
 
 from .hashes import sha256
 from .keccak import keccak256
-from .record_types import MessageTerms, Record
+from .record_fields import Record
 
 MESSAGE_HASHES: Dict[str, Callable[[bytes], bytes]] = {
     "sha256": sha256, "sha256d": lambda data: sha256(sha256(data)), "keccak256": keccak256}
@@ -29,7 +29,7 @@ def encoded_slot(encoding: str, slot: int) -> Optional[bytes]:
         slot.to_bytes(width, "little" if encoding.endswith("-le") else "big")
 
 
-def has_slot(terms: MessageTerms, covered: List[bytes], slot: int) -> bool:
+def has_slot(terms: Record, covered: List[bytes], slot: int) -> bool:
     encoded = encoded_slot(terms["slot_encoding"], slot) if slot >= 0 else None
     if encoded is None:
         return False
@@ -38,12 +38,12 @@ def has_slot(terms: MessageTerms, covered: List[bytes], slot: int) -> bool:
     return any(re.search(pattern, one) for one in covered)
 
 
-def message_input(terms: MessageTerms, message: bytes) -> bytes:
+def message_input(terms: Record, message: bytes) -> bytes:
     """What the signature scheme takes."""
     return message if terms["hash"] == "none" else MESSAGE_HASHES[terms["hash"]](message)
 
 
-def is_bound(terms: MessageTerms, message: bytes, inner: List[bytes], digest: bytes,
+def is_bound(terms: Record, message: bytes, inner: List[bytes], digest: bytes,
              slot: Optional[int]) -> bool:
     """The signature covers the request's digest and slot, directly or through inner hashes."""
     covered = [message]

@@ -1,11 +1,11 @@
 """What a verification found, counted and did not check."""
 import collections
-from typing import Dict, Iterable, Iterator, List, Optional, Set, Tuple
+from typing import Dict, Iterable, Iterator, List, Optional, Tuple
 
 from .earlier_orders import OrderBook, RunPayments
 from .findings import MOST_LISTED, FirstFinding
 from .formats import CURRENT_RULES
-from .record_types import Record
+from .record_fields import Record
 from .scratch import Table
 
 
@@ -22,7 +22,7 @@ class Series:
 
     def __init__(self) -> None:
         self.orders = OrderBook()
-        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
+        self.first_signed: Table[object, Tuple[str, bytes]] = Table()  # the run, and the digest
 
     def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
         for where, used, digest in inner.signed:
@@ -37,22 +37,11 @@ class Report:
         self.findings: List[str] = []
         self.violations: List[str] = []
         self.unchecked: List[str] = []
-        self.counts: Dict[str, int] = collections.OrderedDict()
+        self.counts: Dict[str, int] = {}
         self.other_views: Optional[int] = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names
-        self.older_wording = False
-        # (result, why) under today's rules, where that is another
-        self.today: Optional[Tuple[str, List[str]]] = None
-        self.changed_today: List[str] = []  # the same of the runs in it, by name
         self.kind_of_rules = "money"  # that the last line counts violations of
-        self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
-        # Of an own system's `faults`, by index: each fault is proven.
-        self.proven_rules: Set[int] = set()
-        # The states of claims other than invariants, as a workload's module derived them.
-        self.claims: Dict[str, str] = {}
-        self.waived: List[str] = []  # the verdict's claims, with their keys
-        self.strength = ""  # of a pass, in words
         self.audit_log: List[Record] = []  # the entries of --audit-log
         self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
@@ -60,7 +49,7 @@ class Report:
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
         self.payments: Optional[RunPayments] = None  # of a run on a payout service
         # Of a run on a signer: where, a nonce or a slot with its key, and the digest that had it.
-        self.signed: Iterable[Tuple[str, object, str]] = ()
+        self.signed: Iterable[Tuple[str, object, bytes]] = ()
         # Of the runs that it includes, by their copy of the system; 0 is the original.
         self.series: Dict[int, Series] = collections.defaultdict(Series)
 
@@ -82,7 +71,6 @@ class Report:
         if not found or verdict == "fail":
             return False
         self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
-        inner.today = ("fail", found)
         return True
 
     def include(self, name: str, inner: "Report") -> None:
@@ -95,5 +83,4 @@ class Report:
         self.other_views = self.other_views or inner.other_views
         self.kind_of_rules = inner.kind_of_rules
         self.rules = min(self.rules, inner.rules)
-        if inner.today:
-            self.changed_today += ["%s: %s" % (name, inner.today[0])]
+        self.unconfirmed += ["%s (%s)" % (line, name) for line in inner.unconfirmed]

@@ -1,43 +1,73 @@
-"""Verifies the bundle of one run, and lists what is not checked."""
-from typing import Optional, Tuple
+"""Verifies the bundle of one run."""
+import json
+from typing import List, Optional, Tuple
 
 from .archive import Archive
-from .claims import check_claims
 from .findings import MISREAD, Unreadable
-from .formats import CLAIM_RULES, FIRST_RULES, VIEWS_NUMBER
+from .formats import CURRENT_RULES, FIRST_RULES, VERDICTS, VIEWS_NUMBER
 from .governance import check_governance
-from .known_faults import check_faults_are_known
 from .manifest import (AUDIT, ENVELOPE, IDENTITY, MANIFEST, PUBLIC_KEY, TIME_STAMP, TOP_RECORDS,
                        VIEWS, check_chains, check_manifest)
-from .record_types import Verdict
+from .record_fields import Record
 from .report import LaterRules, Report
-from .run_verdict import ELSEWHERE, check_run
+from .safety import check_safety
 from .statement import check_envelope, check_time_stamp
-from .strength import check_strength
-from .verdict_rules import check_findings, check_rules
 
-TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
+
+def check_verdict(archive: Archive, report: Report, verdict: Record, min_rules: int) -> None:
+    """It has one reading, and names rules that this file and its user accept."""
+    def check_keys(pairs: List[Tuple[str, object]]) -> None:
+        if len(dict(pairs)) != len(pairs):
+            report.find("verdict.json: it has a key twice")
+    json.loads(archive.read("verdict.json"), object_pairs_hook=check_keys)
+    rules, wording = verdict.get("rules", FIRST_RULES), verdict.get("wording", 1)
+    if type(rules) is not int or rules < FIRST_RULES:
+        raise Unreadable("verdict.json: %s is not a valid version of the rules" % json.dumps(rules))
+    if rules < min_rules:
+        report.find("verdict.json: judged under rules %d, and --min-rules asks for %d or later" %
+                    (rules, min_rules))
+    if rules > CURRENT_RULES:
+        raise LaterRules("its verdict names rules %d, and this file knows rules up to %d: use the "
+                         "verify_bundle.py of a later release" % (rules, CURRENT_RULES))
+    report.rules = rules
+    if verdict["verdict"] not in VERDICTS:
+        report.find("verdict.json: %r is not a valid verdict" % verdict["verdict"])
+    if rules == CURRENT_RULES and wording < VIEWS_NUMBER:
+        report.find("verdict.json: %s is not a valid wording version for its rules" % wording)
+    if archive.views is not None and archive.views < wording:
+        report.find("%s: it claims views of number %d, which are older than its verdict.json" %
+                    (MANIFEST, archive.views))
+
+
+def check_views(archive: Archive, report: Report) -> None:
+    """Only their names."""
+    known = {*TOP_RECORDS, MANIFEST, ENVELOPE, PUBLIC_KEY, IDENTITY, TIME_STAMP, AUDIT}
+    views = {name for name in archive.files if name not in known and not name.startswith("state/")}
+    report.unchecked.append("what these files say (views of number %s): %s" %
+                            (archive.views, ", ".join(sorted(views)) or "none"))
+    if archive.views is None or archive.views > VIEWS_NUMBER:
+        report.other_views = archive.views
+        return
+    for name in sorted(VIEWS - views):
+        if name != "report.html" and not name.startswith("attached/"):
+            report.find(name + " is missing")
+    for name in sorted(views - VIEWS):
+        report.find(name + " does not belong in a bundle")
 
 
 def verify_run(archive: Archive, trusted: Optional[str], report: Report, governance: Optional[str],
-               min_rules: int) -> Tuple[Optional[Verdict], Optional[str]]:
-    check_manifest(archive, report, TOP_RECORDS + ["chains.json"])
-    verdict = signer = None
+               min_rules: int) -> Tuple[Record, Optional[str]]:
+    """The verdict as stated, and the fingerprint of the signer. Both are valid without findings."""
+    check_manifest(archive, report, TOP_RECORDS)
+    verdict, signer = {}, None
     try:
         verdict = archive.json("verdict.json")
         signer = check_envelope(archive, report, verdict, trusted)
         check_time_stamp(archive, report)
         check_chains(archive, report)
         check_governance(archive, report, governance)
-        check_rules(archive, report, verdict, min_rules)
-        check_faults_are_known(archive)
-        check_run(archive, report, verdict)
-        if report.rules > FIRST_RULES:
-            check_findings(report, verdict)
-        if report.rules >= CLAIM_RULES:
-            check_claims(report, verdict)
-            if verdict["verdict"] == "pass" and not report.findings:
-                check_strength(archive, report, verdict)
+        check_verdict(archive, report, verdict, min_rules)
+        check_safety(archive, report, verdict)
     except LaterRules:
         if not report.findings:
             raise
@@ -45,24 +75,5 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         report.find(str(error))
     except MISREAD as error:
         report.find("the bundle cannot be read to its end: %r" % error)
-    known_views = archive.views is not None and archive.views <= VIEWS_NUMBER
-    if known_views:
-        for name in sorted(name for name in VIEWS if name != "report.html" and
-                           not name.startswith("attached/") and name not in archive.files):
-            report.find(name + " is missing")
-    known = set(TOP_RECORDS + ["chains.json", MANIFEST, ENVELOPE, PUBLIC_KEY, IDENTITY,
-                               TIME_STAMP, AUDIT])
-    views = [name for name in archive.files if name not in known and not name.startswith("state/")]
-    for name in views:
-        if known_views and name not in VIEWS:
-            report.find(name + " does not belong in a bundle")
-    if not known_views:
-        report.other_views = archive.views
-    report.unchecked += ([TERMS_UNCHECKED] if report.own_system else ELSEWHERE) + [
-        "that the programs and the machine in environment.json are those that ran",
-        "the schedule against its seed, floors, the steady state and " +
-        ("the figures of each fault" if report.kind_of_rules == "signing" else "latencies"),
-        "the sentences in verdict.json, the arguments of its findings, and its coverage figures",
-        "what these files say (views of number %s): %s"
-        % (archive.views, ", ".join(sorted(views) or ["none"]))]
+    check_views(archive, report)
     return verdict, signer

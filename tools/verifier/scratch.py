@@ -1,13 +1,9 @@
-"""Collections that move to disk as they grow.
+"""A dict that moves to disk as it grows, so that memory stays bounded, and temporary files.
 
-They store copies: a changed item must be stored again. Small ones never touch the disk.
+It stores copies: a changed item must be stored again. A small one never touches the disk.
 """
-import array
-import bisect
-import heapq
 import itertools
 import marshal
-import math
 import operator
 import os
 import pickle
@@ -15,22 +11,14 @@ import tempfile
 from typing import (Any, BinaryIO, Callable, Dict, Generic, Iterable, Iterator, List, Optional,
                     Tuple, TypeVar, cast, overload)
 
-from .record_types import Span
-
-PAGE_BYTES = 16 << 10  # that a Spool keeps in memory
-TABLE_BYTES = 256 << 10  # that a Table keeps in memory
-SORT_BYTES = 4 << 20  # that are sorted at a time
-MERGE_WAYS = 32  # sorted runs of equal size that become one
+TABLE_BYTES = 2 << 20  # that a Table keeps in memory
 ITEM_BYTES = 64  # what an item counts beyond its encoding
 BATCH_ROWS = 32  # of a Table that are read together
 FILTER_BITS = 1 << 22
 DATABASE_CACHE_KIB = 16 << 10
 ABSENT: Any = object()  # in place of a value of any type
-first_of = operator.itemgetter(0)
-T = TypeVar("T")
 K = TypeVar("K")
 V = TypeVar("V")
-Method = TypeVar("Method", bound=Callable[..., object])
 
 
 class ScratchError(Exception):
@@ -89,8 +77,14 @@ def thaw(data: bytes) -> Any:
     return pickle.loads(data) if data[0] == 0x80 else marshal.loads(data)
 
 
-class Stored:
+class Table(Generic[K, V]):
+    """A dict in the order of insertion, or a set. Keys are compared in full, not by their hash."""
     scratch, table, length, held_bytes = Scratch(), "", 0, 0
+
+    def __init__(self) -> None:
+        self.recent: Dict[K, Tuple[int, V]] = {}  # key -> place, value
+        self.unwritten: Dict[int, Tuple[int, int, bytes]] = {}  # by place
+        self.reads: Dict[int, int] = {}  # recent reads of single rows, by batch
 
     def __len__(self) -> int:
         return self.length
@@ -98,128 +92,6 @@ class Stored:
     def __del__(self) -> None:
         if self.table:
             self.scratch.unused.append(self.table)
-
-
-class Spool(Stored, Generic[T]):
-    """A list. A slice of it is an iterator."""
-
-    def __init__(self, items: Iterable[T] = ()) -> None:
-        self.starts = array.array("q", [0])  # the index of each page's first item
-        self.last_page: List[bytes] = []
-        self.recent: Dict[int, List[bytes]] = {}
-        self.extend(items)
-
-    def extend(self, items: Iterable[T]) -> "Spool[T]":
-        for item in items:
-            self.append(item)
-        return self
-
-    __iadd__ = extend
-
-    def append(self, item: T) -> None:
-        self.append_frozen(freeze(item))
-
-    def append_frozen(self, data: bytes) -> None:
-        if self.held_bytes > PAGE_BYTES and self.last_page:
-            self.table = self.table or self.scratch.new_table()
-            self.scratch.write(self.table, [(len(self.starts) - 1, 0, freeze(self.last_page))])
-            self.starts.append(self.length)
-            self.last_page, self.held_bytes = [], 0
-        self.last_page.append(data)
-        self.held_bytes += len(data) + ITEM_BYTES
-        self.length += 1
-
-    def drop_last(self) -> None:
-        if not self.last_page:
-            self.last_page, self.recent = self.page(len(self.starts) - 2), {}
-            self.held_bytes = sum(len(data) + ITEM_BYTES for data in self.last_page)
-            self.starts.pop()
-        self.held_bytes -= len(self.last_page.pop()) + ITEM_BYTES
-        self.length -= 1
-
-    def page(self, number: int) -> List[bytes]:
-        if number == len(self.starts) - 1:
-            return self.last_page
-        if number not in self.recent:
-            if len(self.recent) > 1:
-                del self.recent[next(iter(self.recent))]
-            self.recent[number] = thaw(self.scratch.query(
-                "SELECT data FROM %s WHERE place = ?" % self.table, number)[0][0])
-        return self.recent[number]
-
-    def part(self, start: int, stop: int) -> Iterator[T]:
-        while start < stop:
-            number = bisect.bisect_right(self.starts, start) - 1
-            items = self.page(number)[start - self.starts[number]:stop - self.starts[number]]
-            yield from map(thaw, items)
-            start += len(items)
-
-    def __iter__(self) -> Iterator[T]:
-        return self.part(0, self.length)
-
-    @overload
-    def __getitem__(self, index: int) -> T: ...
-    @overload
-    def __getitem__(self, index: slice) -> Iterator[T]: ...
-
-    def __getitem__(self, index: Any) -> Any:
-        index = range(self.length)[index]
-        if isinstance(index, range):
-            return self.part(index.start, index.stop)
-        number = bisect.bisect_right(self.starts, index) - 1
-        return thaw(self.page(number)[index - self.starts[number]])
-
-
-class Sorted(Spool[T]):
-    """What sorted() returns, by an external merge sort, with searches by key."""
-
-    def __init__(self, items: Iterable[T], key: Callable[[T], Any] = lambda one: one) -> None:
-        super().__init__()
-        self.keys: Spool[Any] = Spool()
-        runs: List[Spool[Tuple[Any, bytes]]] = []
-        levels: List[int] = []
-        run, size = [], 0
-        for item in items:
-            run.append((key(item), freeze(item)))
-            size += len(run[-1][1]) + 2 * ITEM_BYTES
-            if size > SORT_BYTES:
-                runs.append(Spool(sorted(run, key=first_of)))
-                run, size, levels = [], 0, levels + [0]
-                while levels.count(levels[-1]) == MERGE_WAYS:
-                    runs[-MERGE_WAYS:] = [Spool(heapq.merge(*runs[-MERGE_WAYS:], key=first_of))]
-                    levels[-MERGE_WAYS:] = [levels[-1] + 1]
-        for value, data in heapq.merge(*runs, sorted(run, key=first_of), key=first_of):
-            self.keys.append(value)
-            self.append_frozen(data)
-        self.marks = [self.keys[start] for start in self.keys.starts[1:]]
-
-    def count_below(self, value: float, search: Callable[..., int] = bisect.bisect_left) -> int:
-        page, starts = search(self.marks, value), self.keys.starts
-        return search(self.keys, value, starts[page], starts[page] + len(self.keys.page(page)))
-
-    def count_up_to(self, value: float) -> int:
-        return self.count_below(value, bisect.bisect_right)
-
-    def count_between(self, least: float, most: float) -> int:
-        return max(0, self.count_up_to(most) - self.count_below(least))
-
-    def between(self, least: float, most: float) -> Iterator[T]:
-        return self.part(self.count_below(least), self.count_up_to(most))
-
-
-class Table(Stored, Generic[K, V]):
-    """A dict in the order of insertion, or a set. Keys are compared in full, not by their hash."""
-
-    def __init__(self, items: Iterable[Tuple[K, V]] = ()) -> None:
-        self.recent: Dict[K, Tuple[int, V]] = {}  # key -> place, value
-        self.unwritten: Dict[int, Tuple[int, int, bytes]] = {}  # by place
-        self.reads: Dict[int, int] = {}  # recent reads of single rows, by batch
-        for key, value in items:
-            self[key] = value
-
-    @classmethod
-    def of(cls, keys: Iterable[K]) -> "Table[K, V]":
-        return cls(cast("Iterable[Tuple[K, V]]", ((key, None) for key in keys)))
 
     def flush(self) -> None:
         if not self.table:
@@ -319,57 +191,7 @@ class Table(Stored, Generic[K, V]):
         return map(operator.itemgetter(1), self.items())
 
     def __iter__(self) -> Iterator[K]:
-        return map(first_of, self.items())
-
-
-class Groups(Generic[K, V]):
-    """The values of each key, in their order. An unknown key has none."""
-
-    def __init__(self, items: Iterable[Tuple[K, V]]) -> None:
-        self.firsts: Table[K, Tuple[int, Any]] = Table()  # the count, and the first value if any
-        self.others: Table[Tuple[K, int], V] = Table()
-        for key, value in items:
-            count, first = self.firsts.get(key, (0, value))
-            self.firsts[key] = (count + 1, first)
-            if count:
-                self.others[key, count] = value
-
-    def group(self, key: K, count: int, first: V) -> List[V]:
-        return [self.others[key, i] if i else first for i in range(count)]
-
-    def __getitem__(self, key: K) -> List[V]:
-        return self.group(key, *self.firsts.get(key, (0, None)))
-
-    def items(self) -> Iterator[Tuple[K, List[V]]]:
-        return ((key, self.group(key, *found)) for key, found in self.firsts.items())
-
-
-def as_key(value: object) -> object:
-    """Any JSON value as the key of an index. Compare what the index returns with the value."""
-    return None if isinstance(value, (list, dict)) else value
-
-
-def remembered(method: Method) -> Method:
-    """Calls a method once for each object and arguments. The results end with the object."""
-    def recall(self: object, *arguments: object) -> object:
-        results = vars(self).setdefault("results", {})
-        if (method, arguments) not in results:
-            results[method, arguments] = method(self, *arguments)
-        return results[method, arguments]
-    return cast(Method, recall)
-
-
-def latest_end(spans: Iterable[Span]) -> Callable[[float], float]:
-    """A function of a time: the latest end of the spans that have started by then."""
-    ordered = Sorted(spans, first_of)
-    ends = Spool(itertools.accumulate((end for _, end in ordered), max, initial=-math.inf))
-    return lambda at: ends[ordered.count_up_to(at)]
-
-
-def earliest_end(spans: Iterable[Span]) -> Callable[[float], float]:
-    """A function of a time: the earliest end of the spans that start then or later."""
-    mirrored = latest_end((-start, -end) for start, end in spans)
-    return lambda at: -mirrored(-at)
+        return map(operator.itemgetter(0), self.items())
 
 
 def scratch_file(parts: Iterable[bytes]) -> BinaryIO:

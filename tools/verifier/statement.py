@@ -1,12 +1,15 @@
 """Verifies the operator's signature over the manifest and the results."""
 import base64
 import json
+from typing import List, Optional, Tuple, Union
 
-from .archive import from_json, pretty
+from .archive import Archive, from_json, pretty
 from .ed25519 import ed25519_verify
 from .formats import CEREMONIES
 from .hashes import sha256
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP
+from .record_fields import Record
+from .report import Report
 from .time_stamps import is_time_stamp_of
 
 PEM_START = "-----BEGIN PUBLIC KEY-----\n"
@@ -15,7 +18,7 @@ ED25519_INFO = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, SubjectPub
 PAYLOAD_TYPE = "application/vnd.in-toto+json"
 
 
-def key_of_pem(text):
+def key_of_pem(text: str) -> Optional[bytes]:
     """The 32 bytes of an Ed25519 public key in the one spelling that OpenSSL gives it; None."""
     if not text.startswith(PEM_START) or not text.endswith(PEM_END):
         return None
@@ -29,13 +32,13 @@ def key_of_pem(text):
     return der[12:]
 
 
-def fingerprint(key):
+def fingerprint(key: bytes) -> str:
     return "SHA256:" + sha256(key).hex()
 
 
-def statement_of(archive, verdict):
+def statement_of(archive: Archive, verdict: Record) -> Record:
     """What has to be stated about this manifest and these results."""
-    def named(*statuses):
+    def named(*statuses: str) -> List[str]:
         return [one["id"] for one in verdict["invariants"] if one["status"] in statuses]
     words = {"pass": "PASSED", "fail": "FAILED", "inconclusive": "WARNED"}
     tested = CEREMONIES if CEREMONIES in archive.files else "experiment.yaml"
@@ -51,7 +54,7 @@ def statement_of(archive, verdict):
                           "failedTests": named("fail")}}
 
 
-def check_statement(archive, report, payload, verdict):
+def check_statement(archive: Archive, report: Report, payload: bytes, verdict: Record) -> None:
     try:
         told, due = from_json(payload), statement_of(archive, verdict)
         for what, told_part, due_part in (
@@ -68,7 +71,7 @@ def check_statement(archive, report, payload, verdict):
     return None
 
 
-def open_envelope(text):
+def open_envelope(text: bytes) -> Union[str, Tuple[bytes, List[Tuple[str, bytes]]]]:
     """(payload, [(key id, signature)]) of the one spelling of an envelope; else what is wrong."""
     try:
         told = from_json(text)
@@ -86,30 +89,34 @@ def open_envelope(text):
     return payload, signatures
 
 
-def pre_authentication(payload):
+def pre_authentication(payload: bytes) -> bytes:
     return b"DSSEv1 %d %s %d %s" % (len(PAYLOAD_TYPE), PAYLOAD_TYPE.encode(), len(payload), payload)
 
 
-def check_envelope(archive, report, verdict, trusted):
+def check_envelope(archive: Archive, report: Report, verdict: Record,
+                   trusted: Optional[str]) -> Optional[str]:
     """The fingerprint of the key that signed; None."""
     opened = open_envelope(archive.read(ENVELOPE))
     if isinstance(opened, str):
-        return report.find("%s: %s" % (ENVELOPE, opened))
+        report.find("%s: %s" % (ENVELOPE, opened))
+        return None
     payload, signatures = opened
     check_statement(archive, report, payload, verdict)
     key = key_of_pem(archive.read(PUBLIC_KEY).decode("latin-1"))
     if key is None:
-        return report.find(PUBLIC_KEY + ": not an Ed25519 public key in OpenSSL's PEM format")
+        report.find(PUBLIC_KEY + ": not an Ed25519 public key in OpenSSL's PEM format")
+        return None
     if len(signatures) != 1 or signatures[0][0] != fingerprint(key) or \
             not ed25519_verify(key, pre_authentication(payload), signatures[0][1]):
-        return report.find("%s: not validly signed by %s" % (ENVELOPE, PUBLIC_KEY))
+        report.find("%s: not validly signed by %s" % (ENVELOPE, PUBLIC_KEY))
+        return None
     if trusted and trusted != fingerprint(key):
         report.find("%s: signed by %s, but the trusted key is "
                     "%s" % (ENVELOPE, fingerprint(key), trusted))
     return fingerprint(key)
 
 
-def check_time_stamp(archive, report):
+def check_time_stamp(archive: Archive, report: Report) -> None:
     """That it is of this envelope; by whom, and so when, needs the authority's own format."""
     if TIME_STAMP not in archive.files:
         return None

@@ -17,17 +17,17 @@ def der_signature(item: bytes) -> Optional[Tuple[int, int]]:
     return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
 
 
-def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int, bool]]:
-    """(r, s, whether it is BIP 340) of each signature of one input."""
+def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int]]:
+    """(r, s) of each ECDSA or BIP 340 signature of one input."""
     items = witness[:-1] if len(witness) >= 2 and witness[-1][:1] == b"\x50" else witness  # annex
     if len(items) >= 2:  # a script path ends in the script and a control block
         control = items[-1]
         is_control = len(control) >= 33 and len(control) % 32 == 1 and control[0] & 0xFE == 0xC0
         items = items[:-2] if is_control else []
-    schnorr = [(int.from_bytes(one[:32], "big"), int.from_bytes(one[32:64], "big"), True)
+    schnorr = [(int.from_bytes(one[:32], "big"), int.from_bytes(one[32:64], "big"))
                for one in items if len(one) in (64, 65)]
     pushes = []
     while script and script[0] <= 75 and script[0] < len(script):
         pushes.append(script[1:1 + script[0]])
         script = script[1 + script[0]:]
-    return schnorr or [(*one, False) for one in map(der_signature, pushes + witness) if one]
+    return schnorr or [one for one in map(der_signature, pushes + witness) if one]
