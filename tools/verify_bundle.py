@@ -1859,7 +1859,8 @@ class Payouts:
 
     def load_earlier_runs(self) -> None:
         """What this run knew of the earlier runs of its series."""
-        if PAYMENTS_RECORD not in self.archive.files:
+        if PAYMENTS_RECORD not in self.archive.files and \
+                self.archive.json("journal.json")["version"] < 4:
             return
         for line in counted_records(self.archive, PAYMENTS_RECORD, "roulette-payments"):
             if line["record"] == "signature":
@@ -2121,13 +2122,24 @@ EXPECTS_DUPLICATE = re.compile(rb"""(?m)^(?:[^#\n]*[{,])? *["']?expect["']?: *["
 Coins = Table[str, Tuple[int, bytes]]  # the amount and the script, by outpoint
 
 
+def scheme_of(archive: Archive) -> str:
+    """As the first `cluster` of the experiment names it. This reads JSON, and a little of YAML."""
+    written = archive.read("experiment.yaml")
+    with contextlib.suppress(*MISREAD):
+        return str(from_json(written)["extensions"][0]["cluster"].get("scheme"))
+    cluster = re.search(rb"(?m)^( *)(- +)?cluster: *(\{[^}]*\}|(\n\1 +[^\n]*)+)",
+                        re.sub(rb"(?m)(^|\s)#.*", b"", written))
+    found = re.search(rb"""\bscheme: *["']?([\w-]+)""", cluster[3]) if cluster else None
+    return found[1].decode() if found else "frost"
+
+
 class Wallet:
     """The cluster's key, as the first signer's journal names it."""
 
     def __init__(self, archive: Archive) -> None:
-        first = next(archive.records("state/signer-0.ndjson", "roulette-signer-journal"), {})
-        key = bytes.fromhex(first["threshold_key"])
-        self.ecdsa = archive.json("environment.json")["scheme"] in ("hsm", "dkls")
+        lines = archive.records("state/signer-0.ndjson", "roulette-signer-journal")
+        key = bytes.fromhex([*itertools.islice(lines, 1)][0]["threshold_key"])
+        self.ecdsa = scheme_of(archive) in ("hsm", "dkls")
         self.key = key if self.ecdsa else taproot_output(key)
         curve = Curve(decompress(key if self.ecdsa else b"\2" + self.key))
         self.verifies = curve.ecdsa if self.ecdsa else curve.bip340
@@ -2147,7 +2159,7 @@ class Wallet:
 def check_identity(archive: Archive, report: Report) -> None:
     """The cluster's own signature, under the key that its coins were spent with."""
     if IDENTITY not in archive.files:
-        if archive.json("environment.json")["scheme"] == "hsm":  # a token signs payments only
+        if scheme_of(archive) == "hsm":  # a token signs payments only
             return report.unchecked.append("the cluster's own signature: there is none")
         return report.find(IDENTITY + ": missing: the run was not signed with the cluster's own "
                            "key")
@@ -2224,7 +2236,7 @@ def signed_once(archive: Archive, report: Report) -> Iterator[Violation]:
     def bind(claim: str, what: str, name: str, value: object) -> Iterator[Violation]:
         if first.setdefault((what, name), value) != value:
             yield claim, "%s %s was used before in another way" % (what, name)
-    interactive = archive.json("environment.json")["scheme"] == "dkls"
+    interactive = scheme_of(archive) == "dkls"
     for file in (name for name in archive.files if name.startswith("state/signer-")):
         signer = file[len("state/"):].partition(".")[0]
         for line in archive.records(file, "roulette-signer-journal"):
@@ -2385,10 +2397,10 @@ def exploration_defect(plan: Record, run: Record, remaining_s: int) -> str:
         return "is for another machine or folder"
     for part in footprint["parts"]:
         if part not in allowed["parts"]:
-            return "does not allow faults in " + part
+            return "does not allow faults in %s" % part
     for kind, duration_ms in sorted(footprint["kinds"].items()):
         if kind not in allowed["kinds"]:
-            return "does not allow the fault " + kind
+            return "does not allow the fault %s" % kind
         if duration_ms > allowed["kinds"][kind]:
             return "allows %s for at most %d ms" % (kind, allowed["kinds"][kind])
     load = footprint["load"]
@@ -2852,7 +2864,7 @@ class Governance:
                                   else "no approval needed")
 
     def fingerprint(self) -> str:
-        return "SHA256:" + self.entries[0]["hash"].hex() if self.entries else "none"
+        return "SHA256:%s" % self.entries[0]["hash"].hex() if self.entries else "none"
 
 
 def check_governance(archive: Archive, report: Report, asked: Optional[str]) -> None:
@@ -3451,7 +3463,7 @@ class Canary:
         if not head:
             report.unchecked.append("that the newest segments were not removed (use --head)")
         results = collections.Counter(link["result"] for link in self.links.values())
-        same = itertools.groupby(self.links.values(), lambda link: link["experiment"])
+        same = itertools.groupby(self.links.values(), lambda link: str(link["experiment"]))
         changes = ["segment %d: the experiment changed" % next(links)["segment"]
                    for _, links in same][1:]
         report.segments = ["head: " + last["hash"], *changes, "segments stated: " + ", ".join(
@@ -3703,9 +3715,10 @@ def run(arguments: List[str]) -> int:
     """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
     try:
         streams: List[Any] = [sys.stdout, sys.stderr]
-        for stream in filter(None, streams):
-            stream.reconfigure(errors="backslashreplace")
-        sys.stdout, sys.stderr = (one and VisibleText(one) for one in streams)
+        for stream in streams:
+            if stream is not None:
+                stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and cast(Any, VisibleText(one)) for one in streams)
         return main(arguments)
     except Exception:  # pylint: disable=broad-except
         try:

@@ -13,8 +13,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGE = ROOT / "tools/verifier"
-OLDER = [ROOT / name for name in (ROOT / "tests/lint/older_sources.txt").read_text().split()
-         if name.startswith("tools/verifier/")]
+MOST_LINES = 4000  # what an auditor can read in an afternoon
 
 
 def call(*words, folder=ROOT):
@@ -38,10 +37,6 @@ def definitions(path):
     return found
 
 
-def parameters(function):
-    return [one.arg for one in function.args.args], len(function.args.defaults)
-
-
 class Checkout(unittest.TestCase):
     def test_the_committed_file_is_current(self):
         self.assertEqual(call("tools/generate-verifier", "--check"), (0, ""))
@@ -51,59 +46,26 @@ class Checkout(unittest.TestCase):
         self.assertEqual((code, said), call("tools/verify_bundle.py"))
         self.assertEqual(code, 64, said)
 
-    def test_the_exempt_modules_get_no_new_definition(self):
-        """New code belongs in a module that the linters check. These numbers may only fall."""
-        found = [item for path in OLDER for item in definitions(path).items()]
-        self.assertLessEqual(sum("." not in name for name, _ in found), 136)
-        self.assertLessEqual(sum("." in name for name, _ in found), 152)
+    def test_the_package_stays_short(self):
+        files = [path for path in PACKAGE.iterdir() if path.is_file()]
+        self.assertLessEqual(sum(path.read_text().count("\n") for path in files), MOST_LINES)
 
-    def test_the_auditor_s_page_names_functions_that_exist_and_are_short(self):
+    def test_the_auditor_s_page_names_functions_that_exist(self):
         page = (ROOT / "docs/audit/verifier.md").read_text()
         page = page.split("\n## Reading it\n")[1].split("\n## ")[0]
         rows = re.findall(r"^\| `(\w+\.py)` \| ([^|]+) \|", page, re.M)
         self.assertEqual(len(rows), len(re.findall(r"^\| (?!module )", page, re.M)))
-        lines = {}
         for module, names in rows:
             defined = definitions(PACKAGE / module)
             for name in names.replace("`", "").split(", "):
                 self.assertIsInstance(defined.get(name), ast.FunctionDef, f"{module}: {name}")
-                lines[name] = defined[name].end_lineno - defined[name].lineno + 1
-        stated = int(re.search(r"about (\d+) lines", page)[1])
-        self.assertAlmostEqual(sum(lines.values()), stated, delta=stated // 10)
 
-    def test_both_verifiers_know_the_same_harmless_doubts(self):
-        def codes(text, opening):
-            return {code for listed in re.findall(opening + r" =\s+\{(.*?)\}", text, re.S)
-                    for code in re.findall(r'"([a-z0-9-]+)"', listed)}
-        sources = "".join(path.read_text() for path in (ROOT / "chaos").rglob("*.cpp"))
-        module = (ROOT / "tools/verifier/lasting_doubts.py").read_text()
-        for kind, example in (("harmless", "fault-not-fired"), ("unfinished", "part-not-back"),
-                              ("summary", "required-inconclusive")):
-            python = codes(module, kind.upper() + "_DOUBTS")
-            self.assertIn(example, python)
-            self.assertEqual(python,
-                             codes(sources, rf"(?:k{kind.title()}Doubts\[\]|{kind}_doubts)"))
-
-    def test_each_stub_matches_its_module(self):
-        stubs = sorted(PACKAGE.glob("*.pyi"))
-        self.assertTrue(stubs)
-        for stub in stubs:
-            self.assertIn(stub.with_suffix(".py"), OLDER, "a stub would hide it from mypy")
-            real = definitions(stub.with_suffix(".py"))
-            for name, node in definitions(stub).items():
-                if not name.startswith("_"):
-                    self.assertIn(name, real, stub.name)
-                if isinstance(node, ast.FunctionDef):
-                    self.assertEqual(parameters(node), parameters(real[name]), name)
-
-    def test_all_annotated_code_has_valid_types_for_python_3_8(self):
-        """Without the stubs. This also covers the newer methods of the exempt modules' classes."""
+    def test_the_file_has_valid_types_for_python_3_8(self):
         mypy = shutil.which("mypy", path="/usr/bin") or "mypy"
         with tempfile.TemporaryDirectory() as cache:
             done = subprocess.run(
-                [mypy, "--strict", "--python-version=3.8",
-                 "--allow-untyped-defs", "--allow-untyped-calls", "--no-check-untyped-defs",
-                 "--no-warn-return-any", f"--cache-dir={cache}", ROOT / "tools/verify_bundle.py"],
+                [mypy, "--strict", "--python-version=3.8", f"--cache-dir={cache}",
+                 ROOT / "tools/verify_bundle.py"],
                 text=True, capture_output=True, timeout=100)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 

@@ -1,4 +1,4 @@
-"""False records in copies of a threshold ECDSA run, which both judges must notice."""
+"""False records in copies of a threshold ECDSA run, which the judge must notice."""
 import json
 import shutil
 import sys
@@ -7,7 +7,7 @@ from pathlib import Path
 from run_tool import ROOT, kept_folder, roulette
 
 sys.path.insert(0, str(ROOT / "tests/unit"))
-from verify_planted_test import Folder, auditor, word_of  # noqa: E402
+from verify_planted_test import Folder, violated_claims  # noqa: E402
 
 GENERATOR = "0279be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798"
 
@@ -146,5 +146,5 @@ def check_false_records(test, run):
                 judged = {one["id"]: one for one in json.loads(done.stdout)["invariants"]}
                 test.assertEqual(judged[invariant]["status"], status)
                 test.assertIn(words, json.dumps(judged[invariant]))
-                checks = auditor.judgements(auditor.Run(Folder(copy)))
-                test.assertEqual({one.name: word_of(one) for one in checks}[invariant], status)
+                for claim in violated_claims(Folder(copy)):
+                    test.assertEqual(judged[claim]["status"], "fail", claim)

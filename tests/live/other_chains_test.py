@@ -140,24 +140,27 @@ class Runs(Case):
             transactions_in(lines)[-1]["transfers"].append(
                 {"from": WALLET, "to": PAYEE, "amount": "1", "asset": TOKEN})
 
-        for change, words in [
-                (pay_again, "paid-twice"), (pay_stranger, "outputs-accounted"),
-                (lambda lines: transactions_in(lines)[0].update(fee="9" * 30), "fees-bounded"),
-                (lambda lines: transactions_in(lines)[0].update(txid="0" * 64), "chain-read"),
-                (lambda lines: line_of(lines, "driver")["files"][0].pop("sha256"), "chain-read"),
-                (lambda lines: line_of(lines, "balance").update(after="1"), "balance of " + WALLET),
-                (lambda lines: line_of(lines, "balance", -1).update(after="1"), "sum of its"),
-                (lambda lines: line_of(lines, "listed", 1).update(parent="0" * 64), "next block")]:
-            with self.subTest(words):
+        def reuse_nonce(lines):
+            transactions_in(lines)[0]["signatures"] = [{"r": "1" * 64, "s": s * 64} for s in "23"]
+
+        for number, (change, by_python) in enumerate([
+                (pay_again, "paid-twice"), (reuse_nonce, "nonce-reused"), (pay_stranger, ""),
+                (lambda lines: transactions_in(lines)[0].update(fee="9" * 30), ""),
+                (lambda lines: transactions_in(lines)[0].update(txid="0" * 64), ""),
+                (lambda lines: line_of(lines, "driver")["files"][0].pop("sha256"), ""),
+                (lambda lines: line_of(lines, "balance").update(after="1"), ""),
+                (lambda lines: line_of(lines, "balance", -1).update(after="1"), ""),
+                (lambda lines: line_of(lines, "listed", 1).update(parent="0" * 64), "next block")]):
+            with self.subTest(number):
                 forger = Forger(self.bundle)
                 lines = forger.lines(BLOCKS)
                 change(lines)
                 forger.put(BLOCKS, lines)
                 forged = self.folder / "forged.tar"
                 forged.write_bytes(forger.remade().tar())
-                code, said = verified(forged)
-                self.assertEqual(code, 1, said)
-                self.assertIn(words, said)
+                if by_python:
+                    code, said = verified(forged)
+                    self.assertEqual((code, by_python in said), (1, True), said)
                 self.assertIn("verdict", self.call(1, TOOL, "verify", forged))
 
     def test_token(self):

@@ -3,8 +3,7 @@
 tests/released/COMMIT/bundles.json names each bundle that the build of that commit made, with its
 verdict and with the result under today's rules. Unpacked, a run's bundle is also its folder.
 
-Invariant: the bundles are never made again. If one is no longer authentic, gate the changed rule by
-`History::rules`, or raise `kWording` if only sentences or views changed.
+Invariant: the bundles are never made again, so the readers must keep reading their records.
 """
 import json
 import lzma
@@ -61,12 +60,15 @@ class ReleasedRuns(unittest.TestCase):
                              f"rules [0-9]+: {sample.today}")
 
     def verifies(self, sample, bundle, *flags):
-        for code, said in by_both_verifiers(bundle, *flags):
-            self.assertEqual(code, 0, said)
-            self.assertRegex(said, f"verdict(, derived.*| stated): {sample.verdict}")
-            if bundle == sample.bundle and sample.has_old_wording:
-                self.assertIn("covered by the signature only", said)
-            self.names_both_results(sample, said)
+        (code, said), (python_code, python_said) = by_both_verifiers(bundle, *flags)
+        self.assertEqual((code, python_code), (0, 0), said + python_said)
+        self.assertIn(f"verdict stated: {sample.verdict};", python_said)
+        self.assertNotIn("not checked here: the safety claims", python_said)
+        self.assertIn(f"verdict, derived again from the records: {sample.today}", said)
+        if bundle == sample.bundle and sample.has_old_wording:
+            self.assertRegex(said, f"stated and signed under rules [0-9]+: {sample.verdict}")
+            self.assertIn("covered by the signature only", said)
+        self.names_both_results(sample, said)
 
     @reads_bundles("run")
     def test_verify(self, packed, folder, expected):

@@ -97,7 +97,8 @@ class Toy(unittest.TestCase):
         flawed, correct = side_by_side(
             lambda: Copy(self, flaw).run(flaw + ".yaml"),
             lambda: Copy(self, flaw + "-twin").run(flaw + ".yaml", "--var", "flaw=none"))
-        self.assertIn("VIOLATION", flawed.expect(invariant).python_says)
+        self.assertEqual("VIOLATION  " + invariant in flawed.expect(invariant).python_says,
+                         invariant not in ("threshold-enforced", "member-rejoins"))
         self.assertNotIn("VIOLATION", correct.expect().python_says)
         self.assertIn(invariant, correct.invariants("pass"), correct.output)
         self.assertNotIn("ALARM", correct.output)

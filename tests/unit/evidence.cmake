@@ -15,7 +15,7 @@ python_test("unit: Python alone verifies a bundle and finds every forgery"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_bundle_test.py $<TARGET_FILE:small_bundle>)
 python_test("unit: Python alone judges a run on somebody's own system, and finds each forgery"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_system_test.py $<TARGET_FILE:small_bundle>)
-python_test("unit: Python alone says of every planted run what the checkers say"
+python_test("unit: Python alone finds no violation in a planted run that the checkers do not"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_planted_test.py $<TARGET_FILE:test_check>)
 python_test("unit: Python alone takes no damaged record for a clean run"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_damage_test.py $<TARGET_FILE:small_bundle>)

@@ -85,7 +85,7 @@ class Year:
         files["environment.json"] = auditor.pretty(
             {**json.loads(files["environment.json"]), "software": software}).encode()
         stated = json.loads(sample["verdict.json"])
-        stated["strength"]["build"] = build = auditor.build_of({"software": software})
+        stated["strength"]["build"] = build = digest(b"payout version %s\n" % version.encode())
         stated["strength"]["text"] = stated["strength"]["text"].replace("not identified",
                                                                         build[:12] + "...")
         journal.update(start=self.log.at, end=self.log.at + 30)

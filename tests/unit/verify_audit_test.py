@@ -13,7 +13,6 @@ import pathlib
 import subprocess
 import sys
 import unittest
-import unittest.mock
 
 import verify_bundle_test
 from verify_bundle_test import Bundles, Forger, auditor, sign, verified
@@ -296,7 +295,7 @@ class Audited(Bundles):
 
     def test_left_out(self):
         """The same run without its log is authentic, so only whoever asks for the log misses it."""
-        fingerprint = auditor.Governance(self.forger_archive()).fingerprint()
+        fingerprint = auditor.Governance(self.forger.files[auditor.AUDIT]).fingerprint()
         self.assertEqual(self.both(self.bundle, "--governance", fingerprint), [])
         self.assertIn("but --governance requires",
                       self.both(self.bundle, "--governance", "SHA256:" + 64 * "0")[0])
@@ -304,12 +303,6 @@ class Audited(Bundles):
         self.assertEqual(self.both(path), [])
         self.assertIn("is missing: the run was not under governance",
                       self.both(path, "--governance", fingerprint)[0])
-
-    def forger_archive(self):
-        """As Governance reads it."""
-        archive = unittest.mock.Mock()
-        archive.read = lambda name: self.forger.files[name]
-        return archive
 
 
 if __name__ == "__main__":

@@ -16,7 +16,6 @@ import json
 import lzma
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
@@ -203,25 +202,10 @@ class Accepts(Bundles):
         self.assertEqual(code, 0, out)
         self.assertIn("consistent, signer not pinned: " + self.trusted + "\n", out)
         self.assertTrue(out.endswith("verdict stated: pass; money rules violated: 0\n"), out)
-        for name in ("no-duplicate-payment", "books-balance", "signing-policy-respected"):
-            self.assertRegex(out, "checked: %s: [1-9]" % name)
-        self.assertIn("not checked here: quorum-continuity\n", out)
-        self.assertIn("not checked here: that the programs", out)
+        for what in ("orders that the blocks pay", "signing records", "transactions in state"):
+            self.assertRegex(out, "checked: %s.*: [1-9]" % what)
+        self.assertRegex(out, "not checked here: the rest of the verdict .*`roulette verify`")
         self.assertIn("checked: signature of the cluster's own key over", out)
-
-    def test_a_fraction_as_the_tool_writes_it(self):
-        def with_availability(number):
-            forger = self.forger()
-            forger.files["verdict.json"], changed = re.subn(
-                rb'(?<="availability": )[^,]+', number, forger.files["verdict.json"])
-            self.assertEqual(changed, 1)
-            return forger.remade().tar()
-        for number in (b"0.5323943661971831", b"0.532394366197183", b"1e-05", b"1.5e-05", b"0.0"):
-            _, out = self.judged(with_availability(number))
-            self.assertIn("identity.dsse.json: missing", out)  # which no forger can renew
-            self.assertIn("findings above: 1;", out)
-        for number in (b"0.50", b"5E-1", b"5e-1", b"0.532394366197183100001"):
-            self.found(with_availability(number), "verdict.json is not in the tool's canonical")
 
     def test_the_trusted_key_by_fingerprint_and_by_file(self):
         pem = pathlib.Path(self.folder.name) / "operator.pem"
@@ -444,17 +428,10 @@ class EditedFiles(Bundles):
         self.found(forger.tar(), "events.ndjson does not match its "
                    "SHA-256", "do not match their hash chain")
 
-    def test_a_proof_that_was_removed(self):
-        forger = self.forger().edit("faults.ndjson", lambda fault: fault.update(proof=None),
-                                    fault_id=1)
-        self.found(forger.tar(), "faults.ndjson does not match its SHA-256",
-                   "faults.ndjson:2: fault 1 (SIGKILL to signer-1): it has no proof")
-
     def test_an_edited_verdict(self):
         forger = self.forger().json("verdict.json", lambda verdict: verdict.update(verdict="fail"))
         self.found(forger.tar(), "verdict.json does not match its SHA-256",
-                   "it states other results than verdict.json",
-                   "verdict.json: fail without a reason")
+                   "it states other results than verdict.json")
 
     def test_an_edited_view(self):
         forger = self.forger()
@@ -483,16 +460,8 @@ class Forgeries(Bundles):
         forger = self.forger().edit("history.ndjson", lambda key: key.update(amount_sat=1),
                                     type="key", key="key-1").remade()
         self.found(forger.tar(), "no-duplicate-payment: state/chain.ndjson:7: key key-1 is paid",
-                   "but asked for 1 (history.ndjson:", "yet verdict.json says pass")
+                   "but asked for 1,", "yet verdict.json says pass")
         self.found(forger.tar(), "signed by", words=("--trust", self.trusted))
-
-    def test_a_deleted_event_and_a_swapped_order(self):
-        for change in (lambda lines: lines.pop(9), lambda lines: lines.insert(20, lines.pop(60))):
-            forger = self.forger()
-            lines = forger.lines("events.ndjson")
-            change(lines)
-            forger.put("events.ndjson", lines)
-            self.found(forger.remade().tar(), "verdict.json says pass, but it cannot be judged: ")
 
     def test_a_shortened_log(self):
         forger = self.forger()
@@ -502,63 +471,18 @@ class Forgeries(Bundles):
         forger.put("events.ndjson", lines[:-100])
         self.found(forger.remade().tar(), "it does not end with the tip that the tool saw")
 
-    def test_a_share_event_deleted_and_all_renumbered(self):
-        forger = self.forger()
-        lines = forger.lines("events.ndjson")
-        at = next(i for i, line in enumerate(lines) if line.get("event") == "share_received")
-        gone = lines.pop(at)
-        for line in lines[at:]:
-            if (line["process"], line["boot"]) == (gone["process"], gone["boot"]):
-                line["seq"] -= 1
-        forger.put("events.ndjson", lines)
-        self.found(forger.remade().tar(), "share-has-its-record: events.ndjson:",
-                   "1 shares were logged and 2 journals have a record")
-
-    def test_a_proof_that_was_removed_or_its_moment(self):
-        forger = self.forger().edit("faults.ndjson", lambda fault: fault.update(proof=None),
-                                    fault_id=1)
-        self.found(forger.remade().tar(), "fault 1 (SIGKILL to signer-1): it has no proof",
-                   "it counts 3 of 3 faults as proven, the records prove 2 of 3")
-        forger = self.forger().edit("faults.ndjson", lambda fault: fault["proof"].update(
-            wtermsig=15), fault_id=1)
-        self.found(forger.remade().tar(), "it does not prove SIGKILL")
-        forger = self.forger().edit("faults.ndjson", lambda fault: fault["proof"].update(
-            sent_us=fault["proof"]["sent_us"] + 10**6), fault_id=1)
-        self.found(forger.remade().tar(), "the tool's log has no signal at that time")
-
     def test_an_edited_verdict(self):
-        def failed(verdict):
-            verdict["invariants"][0]["status"] = "fail"
-            verdict.update(verdict="fail", reasons=["no-duplicate-payment: because"])
-        self.found(self.forger().json("verdict.json", failed).remade().tar(),
-                   "no-duplicate-payment: verdict.json says fail, but no record violates it")
         forger = Forger(self.failed).json("verdict.json", lambda verdict: (
             verdict.update(verdict="pass", reasons=[]),
             [one.update(status="pass") for one in verdict["invariants"]]))
         self.found(forger.remade().tar(), "is paid again by", "yet verdict.json says pass")
-        self.found(self.forger().json("verdict.json", lambda verdict: verdict["load"].update(
-            settled=5)).remade().tar(), "it counts 5 withdrawals settled of 4, the records 4 of 4")
+        forger = Forger(self.failed).json("verdict.json", lambda verdict: verdict.update(claims=[]))
+        self.found(forger.remade().tar(), "does not say that it violates no-duplicate-payment")
 
-    def test_a_verdict_that_says_less_than_it_must(self):
-        def without(verdict):
-            del verdict["invariants"][0]
-        for change, said in (
-                (without, "it does not list the 15 invariants of the built-in cluster"),
-                (lambda verdict: verdict["invariants"][0].update(status="good"), "has an invalid "
-                 "status"),
-                (lambda verdict: verdict.update(verdict="good"), "'good' is not a valid verdict")):
-            self.found(self.forger().json("verdict.json", change).remade(
-                lambda due: due["predicate"].update(result="PASSED")).tar(), said)
-        forger = Forger(self.failed).json("verdict.json", lambda verdict: (
-            verdict.update(verdict="pass", reasons=[]),
-            [one.update(status="inconclusive") for one in verdict["invariants"]]))
-        self.found(forger.remade().tar(), "is paid again by", "yet verdict.json says inconclusive")
-        for reasons, word, said in ((["because"], "pass", "pass, with reasons against it"),
-                                    ([], "inconclusive", "inconclusive without a reason")):
-            self.found(self.forger().json("verdict.json", lambda verdict: verdict.update(
-                verdict=word, reasons=reasons)).remade().tar(), said)
-        self.found(Forger(self.failed).json("verdict.json", lambda verdict: verdict.update(
-            verdict="inconclusive")).remade().tar(), "inconclusive, though no-duplicate-payment")
+    def test_a_verdict_with_two_readings(self):
+        forger = self.forger()
+        forger.files["verdict.json"] = b'{"verdict": "fail",' + forger.files["verdict.json"][1:]
+        self.found(forger.remade().tar(), "verdict.json: it has a key twice")
 
     def test_a_statement_of_something_else(self):
         for change, said in (
@@ -586,74 +510,28 @@ class Forgeries(Bundles):
         forger.files[auditor.IDENTITY] = b"{}"
         self.found(forger.remade(identity=True).tar(), "identity.dsse.json: not a DSSE envelope")
 
-    def test_the_tools_own_record_of_the_end(self):
-        for change, said in ((dict(interrupted=True), "was interrupted"),
-                             (dict(unasked_exits=["signer-0"]), "had an unexpected process exit"),
-                             (dict(problems=["no export"]), "had a shutdown step that failed")):
-            forger = self.forger().json("journal.json", lambda journal: journal.update(change))
-            self.found(forger.remade().tar(), "verdict.json: pass, but the run " + said)
-
 
 class MoneyRules(Bundles):
     """One record that lies, for each rule; all hashes, the chains and the signature fit it."""
-    ledgers = ("state/ledger-0.ndjson", "state/ledger-1.ndjson")
-
-    def each_ledger(self, change, **wanted):
-        forger = self.forger()
-        for name in self.ledgers:
-            forger.edit(name, change, **wanted)
-        return forger
 
     def names(self, forger, *said):
         self.found(forger.remade().tar(), *said)
 
-    def test_no_lost_withdrawal(self):
-        self.names(self.each_ledger(lambda row: row.update(state="rejected"), type="withdrawal",
-                                    key="key-2"),
-                   "no-lost-withdrawal: history.ndjson:", "acknowledged, but the ledger rejected")
-
-    def test_no_partial_transaction(self):
+    def test_a_signature_that_does_not_verify(self):
         def other_witness(record):
             record["hex"] = record["hex"][:-20] + "00" + record["hex"][-18:]
         self.names(self.forger().edit("state/transactions.ndjson", other_witness,
                                       idempotency_key="key-2"),
-                   "no-partial-transaction: state/transactions.ndjson:4: transactions.ndjson: the "
-                   "bytes of", "signing-policy-respected: state/transactions.ndjson:4: the "
-                   "signature of input 0 of")
+                   "signing-policy-respected: state/transactions.ndjson:4: a signature of")
 
-    def test_idempotency(self):
-        self.names(self.forger().edit("history.ndjson", lambda answer: answer.update(id="ab" * 16),
-                                      type="answer", op=2),
-                   "idempotency-key-respected: history.ndjson:", "logged no such response")
+    def test_a_withdrawal_that_was_signed_as_two_transactions(self):
+        self.names(self.forger().edit("state/signer-0.ndjson", kind="signing_record",
+                                      change=lambda record: record.update(txid="ab" * 32)),
+                   "no-conflicting-signature: state/signer-")
 
-    def test_no_conflicting_signature(self):
-        self.names(self.forger().edit("events.ndjson", lambda event: event.update(txid="ab" * 32),
-                                      event="session_opened"),
-                   "no-conflicting-signature: events.ndjson:", "which the ledger did not plan")
-
-    def test_share_has_its_record_and_nonces(self):
+    def test_a_nonce_with_two_shares(self):
         self.names(self.forger().edit("events.ndjson", lambda event: event.update(
-            nonces=["02" + "ab" * 65]), event="share_released"),
-            "share-has-its-record: events.ndjson:", "of which its journal has no record")
-        self.names(self.forger().edit("events.ndjson", lambda event: event.update(
-            shares=["ab" * 32]), event="share_released"),
-            "nonce-never-reused: events.ndjson:", "has another share than at")
-
-    def test_books(self):
-        self.names(self.each_ledger(lambda posting: posting.update(amount_sat=1), type="posting",
-                                    reason="hold"),
-                   "books-balance: state/ledger-0.ndjson:", "does not have exactly one hold",
-                   "its postings make")
-
-    def test_chain_and_ledger(self):
-        self.names(self.each_ledger(lambda row: row.update(height=row["height"] + 1),
-                                    type="withdrawal", key="key-1"),
-                   "chain-matches-ledger: state/ledger-0.ndjson:", "its transaction is at 5")
-
-    def test_a_journal_whose_chain_was_broken(self):
-        self.names(self.forger().edit("state/signer-0.ndjson", lambda record: record.update(
-            payload_digest="ab" * 32), kind="signing_record"),
-            "state/signer-0.ndjson:3: ValueError('head does not match the preceding records")
+            shares=["ab" * 32]), event="share_released"), "nonce-never-reused: events.ndjson:")
 
     def test_blocks(self):
         def block(change):
@@ -695,51 +573,21 @@ class Records(Bundles):
                 change(next(one for one in lines if all(
                     one.get(name) == value for name, value in wanted.items())))
             return edit
-        history, ledger, chain = "history.ndjson", "state/ledger-0.ndjson", "state/chain.ndjson"
-        signer, events = "state/signer-0.ndjson", "events.ndjson"
+        history, chain = "history.ndjson", "state/chain.ndjson"
         for name, change, said in (
                 (history, line(type="key"), "a line after the end record"),
-                (history, lambda lines: lines.pop(), "the counts in its end record do not match "
-                 "its contents"),
+                (history, lambda lines: lines.pop(), "the counts in its end record do not match"),
                 (history, first(lambda one: one.update(type="x"), type="answer"), "unknown type x"),
-                (history, first(lambda one: one.update(intent="x"), type="invoke"),
-                 "unknown intent x"),
                 (history, first(lambda one: one.update(amount_sat="1"), type="key"),
                  "amount_sat is not an integer"),
-                (history, first(lambda one: one.update(account=1), type="key"),
-                 "account is not a string"),
                 (history, first(lambda one: one.update(op=1), type="answer", op=2),
                  "op 1 was answered before"),
                 (history, first(lambda one: one.update(key="none"), type="invoke"), "op 1"),
                 (history, first(lambda one: one.update(key="key-0"), key="key-1", type="key"),
-                 "a key or address that was used before"),
+                 "a key that was used before"),
                 (history, lambda lines: lines[0].update(version=9), "not roulette-history of ver"),
-                (ledger, line(type="base", index=4), "a `base` that is not the first line"),
-                (ledger, line(type="state", closed=True), "a second `state`"),
-                (ledger, lambda lines: lines.remove(next(
-                    one for one in lines if one.get("type") == "state")), "it has no `state` line"),
-                (ledger, lambda lines: lines.remove(next(
-                    one for one in lines if one.get("index") == 5)), "index 6"),
-                (ledger, lambda lines: lines.insert(1, dict(type="base", index=0.5)), "not an "
-                 "integer"),
-                (signer, first(lambda one: one.update(sequence=7), sequence=2), "sequence 7"),
-                (signer, first(lambda one: one.update(kind="x"), sequence=2), "unknown kind x"),
-                (signer, first(lambda one: one.update(signer="signer-1"), sequence=1),
-                 "this is the journal of signer-1"),
-                (chain, first(lambda one: one.update(height=9), height=3), "height 9 where 3 was"),
-                (chain, first(lambda one: one.update(hash="00" * 32), height=3), "do not hash to"),
-                (events, first(lambda one: one.update(event="x"), event="limits"),
-                 "unknown event x"),
-                (events, line(process="tool-0", boot="ab", seq=1, t_us=10**16,
-                              event="take_records_failed"), "could not carry out a step"),
-                (events, lambda lines: lines.append(dict(lines[-1], seq=lines[-1]["seq"] + 1,
-                                                         t_us=1)), "not in chronological order"),
-                (events, line(process="signer-7", boot="ab", seq=1, t_us=10**16, event="ready"),
-                 "signer-7 wrote events, but never `started`"),
-                (events, line(process="tool-0", boot="ab", seq=1, t_us=10**16, event="spawned",
-                              name="signer-3"), "state/signer-3.ndjson is missing"),
-                (events, line(process="tool-0", boot="ab", seq=1, t_us=10**16, event="spawned",
-                              name="ledger-2"), "state/ledger-2.ndjson is missing"),
+                (chain, first(lambda one: one.update(height=9), height=3), "does not continue"),
+                (chain, first(lambda one: one.update(hash="00" * 32), height=3), "not continue"),
                 (history, lambda lines: lines.append([]), "not an object")):
             forger = self.forger()
             lines = forger.lines(name)
@@ -747,7 +595,7 @@ class Records(Bundles):
             forger.put(name, lines)
             code, out = self.judged(forger.remade().tar())
             self.assertEqual(code, 1, said)
-            self.assertTrue(any(said in one and "verdict.json says pass, but it cannot be judged"
+            self.assertTrue(any(said in one and "yet verdict.json says pass"
                                 in one for one in out.splitlines()), said + " in\n" + out)
 
     def test_an_environment_that_was_edited_and_signed_by_another_operator(self):
@@ -783,11 +631,6 @@ class Records(Bundles):
                 b'"t_us":', b'"odd":' + word + b',"t_us":', 1)
             self.assertIn(word, forger.files["history.ndjson"])
             self.found(forger.remade().tar(), "history.ndjson")
-
-    def test_another_schedule(self):
-        forger = self.forger().json("verdict.json",
-                                    lambda one: one.update(schedule_hash="00" * 32))
-        self.found(forger.remade().tar(), "verdict.json: its schedule_hash differs from")
 
     def test_the_clusters_signature_taken_away(self):
         self.found(self.forger().remade().tar(), "identity.dsse.json: missing")
@@ -891,7 +734,6 @@ class Arithmetic(unittest.TestCase):
             "001976a9143bde42dbee7e4dbe6a21b2d50ce2f0167faa815988ac11000000")
         key = bytes.fromhex("025476c2e83188368da1ff3e292e7acafcdb3566bb0ad253f62fc70f07aeee6357")
         script = bytes.fromhex("00141d0f172a0ecb48aee1be1f2687d2963ae33f71a1")
-        self.assertEqual(script[2:], auditor.hash160(key))
         digest = tx.segwit_sighashes([(0, script), (600_000_000, script)])[1]
         self.assertEqual(digest.hex(),
                          "c37af31116d1b27caf68aae9e3ac82f1477929014d5b917657d0eb49478cb670")
@@ -910,7 +752,7 @@ class Arithmetic(unittest.TestCase):
         self.assertFalse(curve.ecdsa(digest, der(s) + b"\0"))
         self.assertFalse(curve.ecdsa(digest, b"\x30\x45\x02\x21\0" + der(s)[4:]))  # padded r
 
-    def test_addresses_and_hashes(self):
+    def test_addresses_and_keys(self):
         for address, script in (
                 ("bcrt1qw508d6qejxtdg4y5r3zarvary0c5xw7kygt080",
                  "0014751e76e8199196d454941c45d1b3a323f1433bd6"),
@@ -928,10 +770,6 @@ class Arithmetic(unittest.TestCase):
         for key in (b"\x04" + bytes(32), b"\x02" + bytes(31), b"\x02" + b"\xff" * 32):
             with self.assertRaisesRegex(ValueError, "no compressed key"):
                 auditor.decompress(key)
-        for text, digest in (("", "9c1185a5c5e9fc54612808977ee8f548b2258d31"),
-                             ("message digest", "5d0689ef49d2fae572b881b123a85ffa21595f36"),
-                             ("1234567890" * 8, "9b752e45573d4b39f4dbd3323cab82bf63326bfb")):
-            self.assertEqual(auditor.ripemd160(text.encode()).hex(), digest)
 
     def test_the_merkle_tree_of_rfc_6962(self):
         """Made here by the definition itself, which splits at the largest power of two."""

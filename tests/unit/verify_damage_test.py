@@ -3,7 +3,7 @@
 
   verify_damage_test.py SMALL_BUNDLE [SEED [NUMBER]]
 
-Invariant: of whatever files a bundle has, each is lost, emptied and damaged by line at its ends and
+Invariant: each record of orders and blocks is lost, emptied and damaged by line at its ends and
 at drawn places; then everything is made to fit, with every key: journal, chains, manifest and both
 signatures. What passes all the same stands in HARMLESS with its reason. The checkers are asked the
 same by evidence_damage_test.cpp, with damages of its own.
@@ -21,21 +21,15 @@ from verify_bundle_test import Forger, auditor, verified  # noqa: E402
 
 BUNDLES = ("pass.tar", "token.tar", "taken.tar", "system.tar")
 DRAWN = 80  # damages of each bundle, some 50 ms each; by hand: another SEED, and more
-# What a bundle's own making gives anew, and so cannot be damaged by who makes everything fit.
-MADE = {auditor.MANIFEST, auditor.ENVELOPE, auditor.PUBLIC_KEY, auditor.IDENTITY, "chains.json"}
-UNREAD = auditor.VIEWS  # known by their names and hashes, which the program says
+# The records whose end shows that they are complete. `roulette verify` checks the others.
+COUNTED = {"history.ndjson", "state/chain.ndjson", "state/blocks.ndjson", "state/taps.ndjson",
+           "state/statuses.ndjson", "state/payments.ndjson"}
 SET = "a set: each line says of what and when it is, wherever it stands"
 HARMLESS = {
-    "experiment.yaml: *": "this program reads no YAML but a few words; signatures keep the file",
-    "state/transactions.ndjson: swapped*": SET, "state/ledger-*: swapped*": SET,
     "state/taps.ndjson: swapped*": SET, "state/statuses.ndjson: swapped*": SET,
-    "history.ndjson: swapped*": SET, "state/token-*: swapped*": SET, "faults.ndjson: swapped*": SET,
-    "state/payments.ndjson: swapped*": SET,
+    "history.ndjson: swapped*": SET, "state/payments.ndjson: swapped*": SET,
     "state/blocks.ndjson: swapped, line 5:*": "the hold has its own times",
-    "events.ndjson: swapped*": "two of the same microsecond",
-    "verdict.json: lost*": "counts and latencies, of which the program says that it checks none",
-    "verdict.json: swapped*": "what it says stays the same",
-    "events.ndjson: lost*": "the last phase begins behind all that is judged",
+    'history.ndjson: *"client"*': "the client's key does not decide who was paid",
 }
 
 
@@ -56,9 +50,8 @@ KINDS = {
 
 def damages(files, draw):
     """(file, what was done, its text or None) of one damage after the other, without an end."""
-    names = sorted(name for name in files if name not in MADE)
+    names = sorted(name for name in files if name in COUNTED)
     yield from ((name, "missing", None) for name in names)
-    names = [name for name in names if name not in UNREAD]
     yield from ((name, "emptied", b"") for name in names)
     while True:
         name, kind = draw.choice(names), draw.choice(sorted(KINDS))
@@ -66,7 +59,7 @@ def damages(files, draw):
         at = draw.choice((0, len(lines) - 1, draw.randrange(len(lines))))
         text = b"".join(KINDS[kind](lines, at, draw))
         if text != files[name]:
-            yield name, "%s, line %d: %.50s" % (kind, at + 1, lines[at].decode().strip()), text
+            yield name, "%s, line %d: %.300s" % (kind, at + 1, lines[at].decode().strip()), text
 
 
 def judged(forger, name, path):

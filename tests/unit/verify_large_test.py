@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""How tools/verify_bundle.py handles large runs: temporary files, memory and a second process.
+"""How tools/verify_bundle.py handles large runs: temporary files and memory.
 
   verify_large_test.py SMALL_BUNDLE
 
 Its buffers are made tiny here, so that small runs take the paths of large ones.
 """
-import bisect
 import gc
 import gzip
 import json
@@ -28,12 +27,8 @@ from verify_bundle_test import Bundles, Forger, auditor, verified
 
 
 def small_buffers(size: int = 100) -> Any:
-    return mock.patch.multiple(auditor, PAGE_BYTES=size, TABLE_BYTES=size, SORT_BYTES=8 * size,
-                               READ_BYTES=size, FILTER_BITS=1024, MERGE_WAYS=2, BATCH_ROWS=6)
-
-
-def second_process() -> Any:
-    return mock.patch.multiple(auditor, MANY_SIGNATURES=1, WIDE_WINDOW=auditor.WINDOW)
+    return mock.patch.multiple(auditor, TABLE_BYTES=size, READ_BYTES=size, FILTER_BITS=1024,
+                               BATCH_ROWS=6)
 
 
 @small_buffers(500)
@@ -48,47 +43,8 @@ class Collections(unittest.TestCase):
         self.assertEqual(list(table.items()), list(model.items()))
         self.assertTrue(table.table)
 
-    def test_a_spool_behaves_like_a_list(self) -> None:
-        draw, spool, model = random.Random(2), auditor.Spool(), []
-        for step in range(500):
-            if model and draw.random() < 0.4:
-                self.assertEqual(spool[-1], model.pop())
-                spool.drop_last()
-            else:
-                spool.append(step)
-                model.append(step)
-            self.assertEqual(list(spool[3:-1]), model[3:-1])
-        self.assertTrue(spool.table)
-
-    def test_sorting_is_stable_and_searches_are_exact(self) -> None:
-        draw = random.Random(3)
-        spans = [(draw.randrange(40), draw.randrange(1000)) for _ in range(150)]
-        ordered, starts = auditor.Sorted(spans, auditor.first_of), sorted(at for at, _ in spans)
-        self.assertEqual(list(ordered), sorted(spans, key=auditor.first_of))
-        latest, earliest = auditor.latest_end(spans), auditor.earliest_end(spans)
-        for at in range(-1, 42):
-            self.assertEqual((ordered.count_below(at), ordered.count_up_to(at)),
-                             (bisect.bisect_left(starts, at), bisect.bisect_right(starts, at)))
-            self.assertEqual(latest(at), max([b for a, b in spans if a <= at] + [-auditor.FOREVER]))
-            self.assertEqual(earliest(at), min([b for a, b in spans if a >= at] +
-                                               [auditor.FOREVER]))
-
 
 class Signatures(unittest.TestCase):
-    @second_process()
-    def test_the_parent_does_exactly_what_a_killed_child_left(self) -> None:
-        parent, done_here = os.getpid(), []
-
-        def verifies(number: int, _: int) -> bool:
-            if number == 6 and os.getpid() != parent:
-                os.kill(os.getpid(), signal.SIGKILL)
-            done_here.append(number)
-            return number % 4 != 0
-        with auditor.SignatureBatch(verifies, auditor.Spool(zip(range(10)))) as batch:
-            os.waitid(os.P_PID, batch.child, os.WEXITED | os.WNOWAIT)
-            self.assertEqual(list(batch.results()), [i % 4 != 0 for i in range(10)])
-        self.assertEqual(done_here, [9, 8, 7, 6])
-
     def test_wide_tables_give_the_same_points(self) -> None:
         def points(scalar: int, window: int) -> Any:
             return (auditor.ed_encode(auditor.ed_times(scalar, auditor.ED_BASE, window)),
@@ -100,23 +56,17 @@ class Signatures(unittest.TestCase):
 class OnDisk(Bundles):
     def test_every_kind_of_bundle_gives_the_same_output(self) -> None:
         forger, folder = self.forger(), pathlib.Path(self.folder.name)
-        forger.edit("events.ndjson", lambda line: line.update(
-            signatures=["11" * 64] * len(line["signatures"])), event="aggregated")
+        forger.edit("state/transactions.ndjson", idempotency_key="key-2", change=lambda line:
+                    line.update(hex=line["hex"][:-20] + "00" + line["hex"][-18:]))
         self.found(forger.remade().tar(), "does not verify under the wallet's key")
         for path in folder.glob("*.tar"):  # the forged one too
             expected = verified(path)
-            with small_buffers(), second_process():
+            with small_buffers():
                 self.assertEqual(verified(path), expected, path.name)
-
-    def test_a_violation_in_identical_ledgers_is_listed_for_each(self) -> None:
-        forger, names = self.forger(), ["state/ledger-%d.ndjson" % i for i in range(2)]
-        forger.edit(names[0], lambda row: row.update(state="signed"), type="withdrawal")
-        forger.files[names[1]] = forger.files[names[0]]
-        self.found(forger.remade().tar(), *("no-partial-transaction: " + one for one in names))
 
     def limited(self, path: pathlib.Path, setup: str) -> subprocess.CompletedProcess[str]:
         script = ("import os, resource, sys, verify_bundle as v\n"
-                  "v.PAGE_BYTES = v.TABLE_BYTES = v.DATABASE_CACHE_KIB = 1\n"
+                  "v.TABLE_BYTES = v.DATABASE_CACHE_KIB = 1\n"
                   f"{setup}\nsys.exit(v.run(sys.argv[1:]))")
         with tempfile.TemporaryDirectory() as scratch:
             done = subprocess.run([sys.executable, "-B", "-c", script, path], text=True,
@@ -132,12 +82,12 @@ class OnDisk(Bundles):
 
     def test_a_failed_write_is_an_error_and_no_verdict(self) -> None:
         for path in (self.whole, self.compressed()):
-            done = self.limited(path, "resource.setrlimit(resource.RLIMIT_FSIZE, (50000, 50000))")
+            done = self.limited(path, "resource.setrlimit(resource.RLIMIT_FSIZE, (5000, 5000))")
             self.assertEqual((done.returncode, done.stdout), (70, ""), done.stderr)
             self.assertRegex(done.stderr, r"\A.*cannot use a temporary file.*set TMPDIR.*\n\Z")
 
     def test_sigkill_leaves_no_file(self) -> None:
-        done = self.limited(self.compressed(), "v.books_balance = lambda _: "
+        done = self.limited(self.compressed(), "v.check_views = lambda *_: "
                             "os.system('ls -l /proc/$PPID/fd | grep -c $TMPDIR; kill -9 $PPID')")
         self.assertEqual((done.returncode, done.stdout), (-signal.SIGKILL, "2\n"))
 
@@ -174,10 +124,6 @@ def multiply_cluster(forger: Forger, times: int) -> None:
         for i, line in enumerate(more):
             if name == "events.ndjson":
                 line.update(process="tool-0", boot="copy", seq=i + 1, t_us=lines[-1]["t_us"])
-            elif name.startswith("state/signer-"):
-                head = bytes.fromhex(lines[-1]["head"]) + auditor.Journal("").encoded(line)
-                line.update(sequence=len(lines),
-                            head=auditor.sha256(b"roulette/journal" + head).hex())
             lines.append(line)
         forger.put(name, lines)
 
@@ -188,7 +134,12 @@ class Memory(Bundles):
 
     @mock.patch.object(auditor.Curve, "bip340", lambda *_: True)  # slow while memory is traced
     @mock.patch.object(auditor, "ed25519_verify", lambda *_: True)
-    def stays_flat(self, make: Callable[[int], Forger], judge: Callable[[Any], Any]) -> None:
+    def stays_flat(self, make: Callable[[int], Forger], counted: str) -> None:
+        def judge(archive: Any) -> int:
+            report, terms = auditor.Report(False), archive.json("environment.json").get("terms", {})
+            with mock.patch.object(auditor, "check_journal"):
+                sum(1 for _ in auditor.violations_in(archive, terms, report))
+            return report.counts[counted]
         peaks, sizes = [], []
         for scale in (1, 3):
             with tempfile.TemporaryFile() as file, small_buffers(3000):
@@ -210,28 +161,23 @@ class Memory(Bundles):
             multiply_history(forger, 8 * scale)
             multiply_cluster(forger, 8 * scale)
             return forger
-        self.stays_flat(make, lambda archive: all(
-            one.checked and not one.open for one in auditor.judgements(auditor.Run(archive))))
+        self.stays_flat(make, "signing records in the journals")
 
     def test_of_a_payout_service(self) -> None:
         def make(scale: int) -> Forger:
             forger = Forger(self.whole.with_name("system.tar"))
             multiply_history(forger, 60 * scale)
-            lines = forger.lines("history.ndjson")  # unanswered, since violations stay in memory
-            forger.put("history.ndjson", [{**one, "type": "no_answer"} if "status" in one else one
-                                          for one in lines])
             return forger
-        self.stays_flat(make, lambda archive: auditor.System(archive).judge().unresolved >= 60)
+        self.stays_flat(make, "payments of the system under test")
 
     def test_of_a_signer(self) -> None:
         def make(scale: int) -> Forger:
             run, forger = SigningRun([fault("m1", 4000)]), self.forger()
             for i in range(250 * scale):
                 run.ask(2000 + i, result={"signature": "%064x" % i * 2})
-            forger.files = {name: text.encode() for name, text in run.files().items()}
+            forger.files.update({name: text.encode() for name, text in run.files().items()})
             return forger
-        self.stays_flat(make, lambda archive: auditor.Signer(archive).judge().outcomes[
-            "nonce-unique"].checked > 250)
+        self.stays_flat(make, "signatures that verify under the test key")
 
 
 if __name__ == "__main__":

@@ -115,8 +115,6 @@ class Binding(Judged):
         run = MessageRun()
         run.between(5000, answer=run.signed(run.requests[0]))
         self.fails(run, "message-without-digest", "signing-never-resumed")
-        with unittest.mock.patch.object(auditor, "is_bound", lambda *_: True):
-            self.assertNotEqual(self.objections(self.verdict), [])
 
     def test_the_signature_must_be_that_of_the_message(self):
         run = MessageRun()
@@ -187,7 +185,6 @@ class Invariants(Judged):
         self.passes(run)
         retry["message"] = b"later " + digest_of(1)
         self.fails(run, "signing-nonce-reused")
-        self.catches_planted_bug("nonce_unique", "(one.signed,", "(one.digest,")
 
     def test_the_recovery_id_is_that_of_the_message(self):
         run = MessageRun(form={"low_s": False, "recovery_id": 27})

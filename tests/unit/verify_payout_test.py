@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The accounts of a payout service in tools/verify_bundle.py: orders, coins and earlier runs.
+"""The accounts of a payout service in both verifiers: orders, coins and earlier runs.
 
   verify_payout_test.py SMALL_BUNDLE ROULETTE [TEST ...]
 
-Invariant: where the tool judges changed records, Python accepts its verdict, and refuses a pass in
-the place of any other.
+Invariant: where the tool judges changed records, Python accepts its verdict. The tool refuses a
+pass in the place of any other, and Python does if a safety claim is violated.
 """
 import json
 import sys
@@ -16,6 +16,7 @@ from verify_bundle_test import auditor
 
 PAYMENTS = "state/payments.ndjson"
 FIRST, LAST = "a" * 32, "c" * 32
+SAFETY_FINDINGS = ("earlier-order-paid", "transaction-nonce-reused")
 SECOND = 1_000_000
 
 
@@ -36,7 +37,8 @@ class Accounts(verify_rules_test.Verifiers):
         if code:
             self.assertIn(code, [one["code"] for one in verdict["findings"]])
             forger.files["verdict.json"] = self.passed
-            self.assertEqual(self.judged(forger.remade().tar())[0], 1)
+            self.assertEqual(self.tool(forger.remade())[0], 1)
+            self.assertEqual(self.judged(forger.tar())[0], int(code in SAFETY_FINDINGS))
 
     def set_key(self, line, **terms):
         files = self.run_of.files
@@ -147,48 +149,6 @@ class Accounts(verify_rules_test.Verifiers):
         self.gives("pass")
         self.change({"s": "02" * 32}, record="signature")
         self.gives("fail", "transaction-nonce-reused")
-
-
-class Shares(unittest.TestCase):
-    def shortfall(self, unpaid_before, unpaid_after, holds=()):
-        """One order in each second, around an outage from 20 s to 22 s."""
-        orders = auditor.Spool(
-            auditor.SettledOrder(at * SECOND, at * SECOND + 1,
-                                 at not in (*unpaid_before, *unpaid_after)) for at in range(45))
-        paid = auditor.Sorted(one.sent for one in orders if one.paid)
-        faults = auditor.with_grace([(20 * SECOND, 22 * SECOND)], paid)
-        return auditor.is_shortfall(*auditor.shares_of(orders, 20 * SECOND, faults, holds)[:2])
-
-    def test_refusals_are_honest_during_a_fault_and_shortly_after_it(self):
-        self.assertFalse(self.shortfall([], range(20, 28)))
-        self.assertTrue(self.shortfall([], range(20, 29)))
-        self.assertTrue(self.shortfall([], [40]))
-
-    def test_the_whole_run_begins_after_a_warm_up(self):
-        for refused, counted in ((range(5), 0), (range(6), 1), ([1], 1), ([21], 0)):
-            orders = auditor.Spool(auditor.SettledOrder(at * SECOND, at * SECOND, at not in refused)
-                                   for at in range(30))
-            share, _ = auditor.whole_run_share(orders, [(20 * SECOND, 22 * SECOND)], [])
-            self.assertEqual(share.unpaid, counted, refused)
-
-    def test_chance_explains_a_small_shortfall(self):
-        for orders, unpaid, percent, due in ((10, 2, 81, False), (10, 2, 96, True),
-                                             (10, 1, 98, False), (1000, 1, 100, True),
-                                             (1000, 115, 90, False), (1000, 117, 90, True)):
-            share = auditor.Share(orders, unpaid)
-            self.assertEqual(auditor.is_below_beyond_chance(share, percent), due, share)
-
-    def test_a_hold_excuses_them_only_if_enough_orders_follow(self):
-        self.assertFalse(self.shortfall([], [30], [(20 * SECOND, 38 * SECOND)]))
-        self.assertTrue(self.shortfall([], [30], [(20 * SECOND, 39 * SECOND)]))
-
-    def test_a_service_that_refuses_by_design_is_compared_with_itself(self):
-        self.assertFalse(self.shortfall(range(1, 6), range(38, 45)))
-        self.assertTrue(self.shortfall(range(1, 6), range(30, 45)))
-
-    def test_refusals_before_the_first_payment_excuse_none_after_a_fault(self):
-        self.assertFalse(self.shortfall(range(5), []))
-        self.assertTrue(self.shortfall(range(5), range(38, 45)))
 
 
 class Series(unittest.TestCase):

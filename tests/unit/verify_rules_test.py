@@ -22,6 +22,7 @@ from verify_signing_test import der, transaction  # noqa: E402
 
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/e49602c"
 ROULETTE = ""
+LEFT_TO_THE_TOOL = ("faults.", "state/ledger-", "state/token-")  # Python reads only their hashes
 
 
 def edit_verdict(forger, change):
@@ -29,11 +30,6 @@ def edit_verdict(forger, change):
     change(stored)
     forger.files["verdict.json"] = (json.dumps(stored, indent=2) + "\n").encode()
     return forger
-
-
-def as_first_rules(stored):
-    for key in auditor.SINCE_RULES_2 | auditor.SINCE_CLAIM_RULES:
-        del stored[key]
 
 
 class Verifiers(Bundles):
@@ -52,11 +48,16 @@ class Verifiers(Bundles):
                               errors="replace", timeout=120, check=False)
         return done.returncode, done.stdout + done.stderr
 
-    def both(self, forger, due, said="", words=()):
-        for code, out in (self.tool(forger, *words), self.judged(forger.tar(), *words)):
+    def both(self, forger, due, said="", words=(), python=True):
+        answers = [self.tool(forger, *words)]
+        for code, out in answers + ([self.judged(forger.tar(), *words)] if python else []):
             self.assertEqual(code, due, out)
             self.assertIn(said, out)
             self.assertEqual("NOT AUTHENTIC" in out, due == 1, out)
+
+    def tool_gives(self, forger, due, said=""):
+        """For what Python leaves to `roulette verify`."""
+        self.both(forger, due, said, python=False)
 
 
 class Payouts(Verifiers):
@@ -125,11 +126,20 @@ class Rules(Verifiers):
             self.assertEqual(self.tool(self.made("system.tar"), "--min-rules", bad)[0], 64, bad)
             self.assertEqual(verified(self.whole, "--min-rules", bad)[0], 64, bad)
 
-    def test_rules_older_than_the_records_are_not_authentic(self):
-        for change in (as_first_rules, lambda stored: stored.update(rules=1),
-                       lambda stored: stored.update(rules=3)):
-            forger = edit_verdict(self.made("system.tar"), change)
-            self.both(forger.remade(views=1), 1, "its records were written for rules 4")
+    def test_a_double_payment_that_is_relabelled_as_an_older_pass_is_not_confirmed(self):
+        passed = self.made("system.tar").files["verdict.json"]
+        for rules, wording in ((1, 1), (3, 2), (4, 6)):
+            forger = self.made("twice.tar")
+            forger.files["verdict.json"] = passed
+            edit_verdict(forger, lambda stored: stored.update(rules=rules, wording=wording))
+            self.both(forger.remade(views=wording), 2, "PASS NOT CONFIRMED")
+        forger.files["verdict.json"] = passed
+        self.both(forger.remade(), 1)
+
+    def test_a_stored_failure_that_is_restated_as_a_pass_is_not_confirmed(self):
+        forger = self.released("system-fail")
+        forger.files["verdict.json"] = self.released("system-pass").files["verdict.json"]
+        self.both(forger.remade(views=1), 2, "PASS NOT CONFIRMED")
 
     def test_what_is_no_version_is_not_authentic(self):
         for rules in (0, -2, "2", 2.0, None, True):
@@ -152,21 +162,16 @@ class Rules(Verifiers):
             edit_verdict(forger, lambda stored, older=older: stored.update(wording=older))
             self.both(forger.remade(views=older), 1, "wording")
 
-    def test_an_old_verdict_cannot_carry_a_coverage_that_nobody_compares(self):
-        coverage = json.loads(self.made("system.tar").files["verdict.json"])["coverage"]
-        forger = edit_verdict(self.released("system-pass"), lambda v: v.update(coverage=coverage))
-        self.both(forger.remade(views=1), 1, "verdict.json")
-
     def test_old_wording_is_covered_by_the_signature_only_and_never_repeated(self):
         forger = edit_verdict(self.released("system-fail"),
                               lambda stored: stored.update(reasons=["a harmless glitch"]))
         forger.files["junit.xml"] += b"\n"
-        self.both(forger.remade(views=1), 0, "covered by the signature only")
+        self.tool_gives(forger.remade(views=1), 0, "covered by the signature only")
         self.assertNotIn("harmless", self.tool(forger)[1])
         forger.files["summary.txt"] = b"all is well\n"
         self.both(forger.remade(views=1), 1, "summary.txt does not belong in a bundle")
 
-    def test_a_doctored_result_status_or_count_is_not_authentic_under_any_rules(self):
+    def test_a_doctored_result_status_or_count_is_not_authentic(self):
         changes = (lambda stored: stored.update(verdict="pass", reasons=[]),
                    lambda stored: stored.update(verdict="inconclusive"),
                    lambda stored: stored["invariants"][0].update(status="pass", violations=[]),
@@ -174,8 +179,8 @@ class Rules(Verifiers):
                    lambda stored: stored["load"].update(settled=1000),
                    lambda stored: stored["faults"].update(proven=9))
         for change in changes:
-            self.both(edit_verdict(self.released("system-fail"), change).remade(views=1), 1)
-            self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1)
+            self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1,
+                      python=change in changes[:2])
 
     def test_a_doctored_finding_or_coverage_is_not_authentic(self):
         for change in (lambda stored: stored.update(findings=[]),
@@ -185,7 +190,8 @@ class Rules(Verifiers):
                        lambda stored: stored.update(violation_counts={}),
                        lambda stored: stored["coverage"]["points_tested"].update(everywhere=5),
                        lambda stored: stored.pop("coverage")):
-            self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1, "verdict.json")
+            forger = edit_verdict(self.made("twice.tar"), change)
+            self.tool_gives(forger.remade(), 1, "verdict.json")
 
     def test_a_doctored_claim_is_not_authentic(self):
         def changed(name, **members):
@@ -203,27 +209,27 @@ class Rules(Verifiers):
                                ("system.tar", changed("readiness-proven", waived_by="")),
                                ("system.tar", without("faults-proven")),
                                ("system.tar", lambda stored: stored.pop("claims"))):
-            self.both(edit_verdict(self.made(bundle), change).remade(), 1, "verdict.json")
+            self.tool_gives(edit_verdict(self.made(bundle), change).remade(), 1, "verdict.json")
 
     def test_a_journal_that_does_not_say_how_its_run_ended(self):
-        for key in auditor.SINCE_JOURNAL_4:
+        for key in ("problems_after_stop", "stopped_by"):
             forger = self.made("system.tar")
             forger.json("journal.json", lambda journal, key=key: journal.pop(key))
-            self.both(forger.remade(), 1)
+            self.tool_gives(forger.remade(), 1)
 
     def test_a_doctored_strength_is_not_authentic(self):
-        self.both(self.made("system.tar"), 0, "strength: hit 1 of 1 part")
+        self.tool_gives(self.made("system.tar"), 0, "strength: hit 1 of 1 part")
         for members in ({"not_tried": []}, {"points_tested": 2}, {"faults": {"power-loss": 1}},
                         {"parts_hit": ["db", "payout"]}, {"build": "0" * 64}):
             forger = edit_verdict(
                 self.made("system.tar"),
                 lambda stored, members=members: stored["strength"].update(members))
-            self.both(forger.remade(), 1, "strength")
+            self.tool_gives(forger.remade(), 1, "strength")
 
-    def test_a_broadcast_that_cannot_be_read_is_open_for_both(self):
+    def test_a_broadcast_that_cannot_be_read_is_open(self):
         forger = self.released("system-pass").edit(
             "state/taps.ndjson", lambda line: line.update(transactions=["00"]), answer=False)
-        self.both(forger.remade(views=1), 0, "rules 5: inconclusive")
+        self.tool_gives(forger.remade(views=1), 0, "rules 5: inconclusive")
 
     def test_other_sentences_are_no_forgery_and_no_full_check(self):
         forger = self.made("twice.tar")
@@ -235,7 +241,7 @@ class Rules(Verifiers):
         self.assertRegex(out, "CHECKED IN PART: the sentences .* verdict.json junit.xml")
         code, out = self.judged(forger.tar())
         self.assertEqual(code, 0, out)
-        self.assertIn("not checked here: the sentences in verdict.json", out)
+        self.assertIn("not checked here: the rest of the verdict", out)
 
 
 class AppendedLines(Verifiers):
@@ -253,7 +259,8 @@ class AppendedLines(Verifiers):
                 line = files[name].count(b"\n") + 1
                 forger = whole.remade(damaged=name)
                 with self.subTest(name=name, junk=junk):
-                    self.both(forger, 1, "%s:%d" % (name, line))
+                    self.both(forger, 1, "%s:%d" % (name, line),
+                              python=not name.startswith(LEFT_TO_THE_TOOL))
 
     def test_of_a_cluster(self):
         self.check("pass.tar", lambda name: name.endswith(".ndjson"))

@@ -106,13 +106,6 @@ class Threshold(Accounts):
         run.between(6000, 6100, result={**ERROR_500, "problem": "no peer responds"})
         self.passes(run, "threshold-enforced")
 
-    def test_the_python_verifier_names_todays_result_of_an_older_pass(self):
-        run = threshold_probe()
-        for run.ports, today in (([FIRST_PORT], None), ([PROXY_PORT], "inconclusive")):
-            self.judge(run)
-            self.objections({**self.verdict, "verdict": "pass"}, rules=3)
-            self.assertEqual(self.report.today and self.report.today[0], today)
-
     def test_an_address_that_signs_without_its_member_is_a_gateways(self):
         run = threshold_probe()
         run.faults.insert(0, fault("m1", 3000))
@@ -166,12 +159,6 @@ class Threshold(Accounts):
             self.passes(each_member(signal), "threshold-enforced")
             self.assertCountEqual([code for code in self.limits if code.startswith("threshold-")],
                                   [untested, "threshold-watched"])
-
-    def test_the_python_verifier_says_that_it_has_not_checked_every_member(self):
-        for run, is_listed in ((each_member(), True), (failover(), False)):
-            self.passes(run)
-            self.assertEqual("threshold-of-every-member" in " ".join(self.report.unchecked),
-                             is_listed)
 
     def test_only_the_last_member_signs_alone(self):
         run = each_member()
@@ -442,9 +429,8 @@ class SlotControls(Accounts):
                              "sequence": 4, "point": point}]
         refuse(run, 3020, 2800)
         self.passes(run, "one-signature-per-slot")
-        passed, hit["reached_us"] = self.verdict, 0  # no request was sent before that
+        hit["reached_us"] = 0  # no request was sent before that
         self.is_open(run, "fault-hit-conflict")
-        self.assertNotEqual(self.objections(passed), [])
         del hit["reached_us"]
         conflict = refuse(run, 2950, 2800)
         self.is_open(run, "fault-hit-conflict")

@@ -138,12 +138,10 @@ class Records(Judged):
     def test_an_upgrade_of_a_container_needs_two_different_images(self) -> None:
         old, new = "sha256:" + "1" * 64, "sha256:" + "2" * 64
         self.passes(UpgradeRun({"images_before": [old], "images_after": [new]}))
-        passed = self.verdict
         for before, after in (([old], [old]), ([old], [old, new]), ([old], []), ([], [new]),
                               ([old], new)):
             run = UpgradeRun({"images_before": before, "images_after": after})
             self.assertEqual(self.judge(run), "inconclusive", self.screen)
-            self.assertIn("shows no other image", " ".join(self.objections(passed)))
 
 
 class Evidence(Judged):

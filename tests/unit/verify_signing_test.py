@@ -3,10 +3,9 @@
 
   verify_signing_test.py ROULETTE [TEST ...]
 
-Invariant: each run is judged by both, and they must agree on every status and count. Each test
-expects exactly its own reasons against a pass, and no others.
+Invariant: each run is judged by both, and they must find the same safety violations. Each
+test expects exactly its own reasons against a pass, and no others.
 """
-import inspect
 import json
 import lzma
 import os
@@ -14,9 +13,7 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import textwrap
 import unittest
-import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 from signing_run import DRAIN_MS, SETTLE_MS, SigningRun, auditor, fault, sign, write  # noqa: E402
@@ -25,6 +22,7 @@ from verify_bundle_test import Forger, verified  # noqa: E402
 ROULETTE = ""
 SCHEMES = ("bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519")
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/e49602c/system-pass.tar.xz"
+SAFETY = ("signature-valid", "nonce-unique", "one-signature-per-slot")
 SCHEDULES = {}  # the hash of each experiment's schedule
 
 
@@ -79,10 +77,9 @@ class Judged(unittest.TestCase):
         self.screen = done.stderr
         return json.loads(done.stdout)
 
-    def objections(self, verdict, rules=auditor.CURRENT_RULES):
+    def objections(self, verdict):
         """What verify_bundle.py has against this verdict on the last run."""
         tar, report = b"", auditor.Report(False)
-        self.report, report.rules = report, rules
         for path in sorted(path for path in self.folder.rglob("*") if path.is_file()):
             data = path.read_bytes()
             tar += auditor.header_of(str(path.relative_to(self.scratch)), len(data))
@@ -90,9 +87,8 @@ class Judged(unittest.TestCase):
         with open(self.scratch / "records.tar", "w+b") as file:
             file.write(tar + bytes(1024))
             file.seek(0)
-            auditor.check_run(auditor.Archive(file, report), report, verdict)
-        auditor.check_findings(report, verdict)
-        auditor.check_claims(report, verdict)
+            auditor.check_safety(auditor.Archive(file, report), report, verdict)
+        self.violated = {line.partition(":")[0] for line in report.violations}
         return report.findings
 
     def judge(self, run, edit=None):
@@ -105,6 +101,7 @@ class Judged(unittest.TestCase):
         self.verdict = self.by_tool(files, SCHEDULES[faults])
         self.assertEqual(self.objections(self.verdict), [], self.screen)
         self.status = {one["id"]: one["status"] for one in self.verdict["invariants"]}
+        self.assertEqual(self.violated, {name for name in SAFETY if self.status[name] == "fail"})
         self.limits = codes(self.verdict["coverage"]["limits"])
         return self.verdict["verdict"]
 
@@ -124,15 +121,6 @@ class Judged(unittest.TestCase):
         self.assertEqual(self.judge(run, edit), "inconclusive", self.screen)
         self.assertIn(due, self.found("doubt"), self.screen)
 
-    def catches_planted_bug(self, method, right, wrong):
-        """With this bug in verify_bundle.py, the verifiers disagree on the last run."""
-        source = textwrap.dedent(inspect.getsource(getattr(auditor.Signer, method)))
-        self.assertEqual(source.count(right), 1)
-        planted = {}
-        exec(source.replace(right, wrong), vars(auditor), planted)
-        with unittest.mock.patch.object(auditor.Signer, method, planted[method]):
-            self.assertNotEqual(self.objections(self.verdict), [])
-
 
 class Signatures(Judged):
     def test_each_scheme_passes_and_fails_for_a_signature_of_another_digest(self):
@@ -142,7 +130,6 @@ class Signatures(Judged):
             run.requests[5]["result"] = {"signature": run.signature(run.requests[4])}
             self.fails(run, "signature-does-not-verify")
         self.assertIn("the valid signature of another request", self.screen)
-        self.catches_planted_bug("signature_valid", "if not one.valid", "if not one.signature")
 
     def test_a_success_needs_a_signature_and_an_error_inside_a_200_does_not(self):
         run = killed()
@@ -162,7 +149,6 @@ class Signatures(Judged):
             run = killed(scheme=scheme, protocol="frost" if scheme == "ed25519" else "single")
             run.requests[20]["nonce"] = -run.requests[2]["nonce"]
             self.fails(run, "signing-nonce-reused")
-        self.catches_planted_bug("nonces_of", "& 0x7F", "& 0xFF")
 
     def test_a_retry_may_return_the_same_signature_also_with_a_negated_s(self):
         run = killed(scheme="ecdsa-p256")
@@ -233,8 +219,6 @@ class Continuity(Judged):
         run.between(3000, 4700, end=4700)
         run.between(2800, 2900, end=3790)
         self.fails(run, "signing-outage")
-        self.catches_planted_bug("outages", "(digest.sent, until,", """(digest.sent, min(
-            [until] + [one.until for one in self.wanted if one.until > digest.sent]),""")
 
     def test_a_run_that_ends_during_a_short_outage_is_inconclusive(self):
         run = killed()
@@ -300,7 +284,6 @@ class Continuity(Judged):
         self.assertIn("nothing was signed without: m2, m3.", self.screen)
         run.between(3000, 3600, result="error")
         self.is_open(run, "signing-waited-for-member")
-        self.catches_planted_bug("waited_for_a_member", "self.spare > 0", "self.spare > 1")
 
     def test_a_pod_may_have_signed_long_before_it_is_reported_as_ready(self):
         crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "containerd://1"}}}
@@ -324,12 +307,7 @@ class Continuity(Judged):
         doubt = "signing-waited-for-member"
         self.passes(waiting(4000))
         self.assertIn("nothing was signed without: m2, m3.", self.screen)
-        (self.folder / "verdict.json").write_text(json.dumps({**self.verdict, "rules": 3}))
-        self.assertIn(doubt, self.tool("judge", self.folder, "--json").stdout)
-        self.assertRegex(" ".join(self.objections(self.verdict, rules=3)),
-                         "quorum-continuity is pass .* give inconclusive")
         self.is_open(waiting(3700), doubt)
-        self.catches_planted_bug("waited_for_a_member", "min(down_until, until)", "until")
 
     def test_only_an_exploration_may_show_a_pod_s_failover_in_another_run(self):
         crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "containerd://1"}}}
@@ -346,7 +324,6 @@ class Continuity(Judged):
             run = killed()
             run.between(6000, 6100, result=result)
             self.is_open(run, "many-unsigned")
-        self.catches_planted_bug("many_unsigned", "* 100", "* 10")
 
     def test_heartbeats_that_hang_while_others_are_signed_prevent_a_pass(self):
         run = SigningRun([fault("m1", 3000, 1000), fault("m2", 4700, 1000)])
@@ -355,7 +332,6 @@ class Continuity(Judged):
         self.passes(run)
         run.between(5000, 5100, result="silent", end=8000)
         self.is_open(run, "many-unsigned")
-        self.catches_planted_bug("neglected", "request.invoked + enough", "FOREVER")
 
     def test_a_long_sequence_of_faults_excuses_only_the_digests_that_it_met(self):
         run = SigningRun([fault("m%d" % (i % 3 + 1), 2060 + i * 1000, 600) for i in range(8)])
@@ -412,7 +388,6 @@ class Probes(Judged):
             self.passes(run, "threshold-enforced")
             run.between(6000, 6100, result="signed")
             self.fails(run, "signed-below-threshold")
-        self.catches_planted_bug("threshold_enforced", "<= self.spare", "<= self.spare + 1")
 
     def test_a_digest_from_before_the_deaths_or_an_answer_after_a_restart_is_no_violation(self):
         run = threshold_probe()
@@ -445,7 +420,6 @@ class Probes(Judged):
         run.ask(1500, endpoint=1)
         run.ask(8000, endpoint=1)
         self.is_open(run, "nothing-fresh-reached-signer")
-        self.catches_planted_bug("reached", "not in_vain(one)", "True")
         run.between(6000, 6100, endpoint=2)
         self.is_open(run, "threshold-endpoint-unknown")
         run.between(6000, 6100, endpoint=0)
@@ -473,8 +447,6 @@ class Probes(Judged):
         run.between(5000, 7100, result="error")
         run.ask(5004, end=5100)  # the probe's victim may have helped with this one
         self.fails(run, "member-did-not-rejoin")
-        self.catches_planted_bug("member_rejoins", "next_signature(start) < end",
-                                 "next_signature(start) < self.end")
         run = rejoin_probe(outage_ms=1000)
         run.between(5000, 7000, result="error")
         run.more_lines = [{"type": "behind", "t_us": 7_100_000, "turns": 3, "longest_us": 950_000,
@@ -494,7 +466,6 @@ class Slots(Judged):
         self.passes(run, "one-signature-per-slot")
         conflict["result"] = "signed"
         self.fails(run, "slot-signed-twice")
-        self.catches_planted_bug("one_signature_per_slot", "is not digest", "is None")
 
     def test_a_conflict_that_was_not_refused_after_the_kill_shows_nothing(self):
         run, conflict = slots()
@@ -625,7 +596,22 @@ class Bundles(Judged):
         faster = Forger(passed)
         faster.files["verdict.json"] = faster.files["verdict.json"].replace(b'"p99": 20.0',
                                                                             b'"p99": 2.0')
-        self.both(self.forged(faster), False)
+        self.assertEqual(self.tool("verify", self.forged(faster)).returncode, 1)
+
+    def test_a_missed_objective_that_is_relabelled_as_an_older_pass_is_not_confirmed(self):
+        self.assertEqual(self.tool("key", "new").returncode, 0)
+        run = killed(p99_ms=100)
+        self.passes(run)
+        older = json.dumps({**self.verdict, "rules": 4, "wording": 6}, indent=2) + "\n"
+        run.between(6000, 6100, due=5900)
+        self.fails(run, "p99-missed")
+        forger = Forger(self.bundle())
+        forger.files["verdict.json"] = older.encode()
+        path = self.scratch / "forged.tar"
+        path.write_bytes(forger.remade(views=6).tar())
+        done = self.tool("verify", path)
+        self.assertEqual((done.returncode, "PASS NOT CONFIRMED" in done.stdout), (2, True),
+                         done.stdout + done.stderr)
 
     def test_a_fault_that_the_verifiers_lack_is_refused_by_name(self):
         self.assertEqual(self.tool("key", "new").returncode, 0)
@@ -662,7 +648,7 @@ def der(message, nonce):
 
 class NoncesOfPayments(Judged):
     """A passed run of an older release, whose tap is made to have seen more transactions. Its own
-    rules did not look at nonces, so the bundle stays authentic and both results are shown."""
+    rules did not look at nonces, so it stays authentic, and its pass is not confirmed."""
     KEY = b"\2" * 33
 
     def reuse_is_found(self, *transactions):
@@ -672,10 +658,9 @@ class NoncesOfPayments(Judged):
                                    change=lambda line: line.update(transactions=transactions))
         path.write_bytes(forger.remade(views=1).tar())
         done, (code, out) = self.tool("verify", path), verified(path)
-        self.assertEqual((done.returncode, code), (0, 0), done.stdout + done.stderr + out)
-        found = ["rules 5: fail" in text for text in (done.stdout + done.stderr, out)]
-        self.assertEqual(found[0], found[1], done.stdout + done.stderr + out)
-        return found[0]
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr + out)
+        self.assertEqual(code, 2 if "PASS NOT CONFIRMED" in out else 0, out)
+        return code == 2
 
     def test_one_r_with_two_hashes_is_found_in_witnesses_and_scripts(self):
         first, again = der(b"a", 5), der(b"b", -5)

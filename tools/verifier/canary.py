@@ -111,7 +111,7 @@ class Canary:
         if not head:
             report.unchecked.append("that the newest segments were not removed (use --head)")
         results = collections.Counter(link["result"] for link in self.links.values())
-        same = itertools.groupby(self.links.values(), lambda link: link["experiment"])
+        same = itertools.groupby(self.links.values(), lambda link: str(link["experiment"]))
         changes = ["segment %d: the experiment changed" % next(links)["segment"]
                    for _, links in same][1:]
         report.segments = ["head: " + last["hash"], *changes, "segments stated: " + ", ".join(

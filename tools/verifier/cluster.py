@@ -2,10 +2,12 @@
 
 It signs only one transaction for a withdrawal or a coin.
 """
+import contextlib
+import itertools
 import re
 from typing import Iterator, Tuple
 
-from .archive import Archive, pretty
+from .archive import Archive, from_json, pretty
 from .bip340_ecdsa import Curve, taproot_output
 from .bitcoin import REGTEST_GENESIS, Block, Transaction, parse_transaction, script_of_address
 from .curves import decompress, window_for
@@ -22,13 +24,24 @@ EXPECTS_DUPLICATE = re.compile(rb"""(?m)^(?:[^#\n]*[{,])? *["']?expect["']?: *["
 Coins = Table[str, Tuple[int, bytes]]  # the amount and the script, by outpoint
 
 
+def scheme_of(archive: Archive) -> str:
+    """As the first `cluster` of the experiment names it. This reads JSON, and a little of YAML."""
+    written = archive.read("experiment.yaml")
+    with contextlib.suppress(*MISREAD):
+        return str(from_json(written)["extensions"][0]["cluster"].get("scheme"))
+    cluster = re.search(rb"(?m)^( *)(- +)?cluster: *(\{[^}]*\}|(\n\1 +[^\n]*)+)",
+                        re.sub(rb"(?m)(^|\s)#.*", b"", written))
+    found = re.search(rb"""\bscheme: *["']?([\w-]+)""", cluster[3]) if cluster else None
+    return found[1].decode() if found else "frost"
+
+
 class Wallet:
     """The cluster's key, as the first signer's journal names it."""
 
     def __init__(self, archive: Archive) -> None:
-        first = next(archive.records("state/signer-0.ndjson", "roulette-signer-journal"), {})
-        key = bytes.fromhex(first["threshold_key"])
-        self.ecdsa = archive.json("environment.json")["scheme"] in ("hsm", "dkls")
+        lines = archive.records("state/signer-0.ndjson", "roulette-signer-journal")
+        key = bytes.fromhex([*itertools.islice(lines, 1)][0]["threshold_key"])
+        self.ecdsa = scheme_of(archive) in ("hsm", "dkls")
         self.key = key if self.ecdsa else taproot_output(key)
         curve = Curve(decompress(key if self.ecdsa else b"\2" + self.key))
         self.verifies = curve.ecdsa if self.ecdsa else curve.bip340
@@ -48,7 +61,7 @@ class Wallet:
 def check_identity(archive: Archive, report: Report) -> None:
     """The cluster's own signature, under the key that its coins were spent with."""
     if IDENTITY not in archive.files:
-        if archive.json("environment.json")["scheme"] == "hsm":  # a token signs payments only
+        if scheme_of(archive) == "hsm":  # a token signs payments only
             return report.unchecked.append("the cluster's own signature: there is none")
         return report.find(IDENTITY + ": missing: the run was not signed with the cluster's own "
                            "key")
@@ -125,7 +138,7 @@ def signed_once(archive: Archive, report: Report) -> Iterator[Violation]:
     def bind(claim: str, what: str, name: str, value: object) -> Iterator[Violation]:
         if first.setdefault((what, name), value) != value:
             yield claim, "%s %s was used before in another way" % (what, name)
-    interactive = archive.json("environment.json")["scheme"] == "dkls"
+    interactive = scheme_of(archive) == "dkls"
     for file in (name for name in archive.files if name.startswith("state/signer-")):
         signer = file[len("state/"):].partition(".")[0]
         for line in archive.records(file, "roulette-signer-journal"):

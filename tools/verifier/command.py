@@ -4,7 +4,7 @@ import os
 import re
 import sys
 import traceback
-from typing import Any, List, Optional
+from typing import Any, List, Optional, cast
 
 from .archive import no_archive
 from .bundle_kinds import verify
@@ -109,9 +109,10 @@ def run(arguments: List[str]) -> int:
     """Whatever goes wrong in here says nothing of the bundle, so it is never 1."""
     try:
         streams: List[Any] = [sys.stdout, sys.stderr]
-        for stream in filter(None, streams):
-            stream.reconfigure(errors="backslashreplace")
-        sys.stdout, sys.stderr = (one and VisibleText(one) for one in streams)
+        for stream in streams:
+            if stream is not None:
+                stream.reconfigure(errors="backslashreplace")
+        sys.stdout, sys.stderr = (one and cast(Any, VisibleText(one)) for one in streams)
         return main(arguments)
     except Exception:  # pylint: disable=broad-except
         try:

@@ -456,7 +456,7 @@ class Governance:
                                   else "no approval needed")
 
     def fingerprint(self) -> str:
-        return "SHA256:" + self.entries[0]["hash"].hex() if self.entries else "none"
+        return "SHA256:%s" % self.entries[0]["hash"].hex() if self.entries else "none"
 
 
 def check_governance(archive: Archive, report: Report, asked: Optional[str]) -> None:

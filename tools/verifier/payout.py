@@ -145,7 +145,8 @@ class Payouts:
 
     def load_earlier_runs(self) -> None:
         """What this run knew of the earlier runs of its series."""
-        if PAYMENTS_RECORD not in self.archive.files:
+        if PAYMENTS_RECORD not in self.archive.files and \
+                self.archive.json("journal.json")["version"] < 4:
             return
         for line in counted_records(self.archive, PAYMENTS_RECORD, "roulette-payments"):
             if line["record"] == "signature":

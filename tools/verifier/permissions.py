@@ -35,10 +35,10 @@ def exploration_defect(plan: Record, run: Record, remaining_s: int) -> str:
         return "is for another machine or folder"
     for part in footprint["parts"]:
         if part not in allowed["parts"]:
-            return "does not allow faults in " + part
+            return "does not allow faults in %s" % part
     for kind, duration_ms in sorted(footprint["kinds"].items()):
         if kind not in allowed["kinds"]:
-            return "does not allow the fault " + kind
+            return "does not allow the fault %s" % kind
         if duration_ms > allowed["kinds"][kind]:
             return "allows %s for at most %d ms" % (kind, allowed["kinds"][kind])
     load = footprint["load"]
