@@ -2091,7 +2091,8 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
     signer, valid = Signer(archive, terms), 0
     asked: Table[str, Tuple[bytes, Optional[int]]] = Table()  # the digest and the slot of each key
     uses: Table[Tuple[object, bytes], str] = Table()  # where a nonce or slot signed a digest
-    continues_slots = archive.json("journal.json")["version"] >= 4  # older runs began anew
+    # Before rules 4 and their journal, each run of a series began again at `first_slot`.
+    continues_slots = max(report.rules, archive.json("journal.json")["version"]) >= 4
     for line in history(archive):
         if line["type"] == "key":
             asked[line["key"]] = (digest_of_preimage(line), line.get("slot"))
