@@ -1244,9 +1244,9 @@ AUDIT = "audit.ndjson"  # where a governance folder was in force
 def views_of(manifest: bytes) -> Optional[int]:
     """How the views of a bundle are spelled, by number; None where no manifest says it."""
     try:
-        told = from_json(manifest)
-        views = told["views"]
-        if told["format"] != "roulette-manifest" or told["version"] != 2:
+        given = from_json(manifest)
+        views = given["views"]
+        if given["format"] != "roulette-manifest" or given["version"] != 2:
             return None
     except (ValueError, KeyError, TypeError, RecursionError):
         return None
@@ -1264,12 +1264,12 @@ def check_manifest(archive: Archive, report: Report, needed: List[str]) -> None:
                if name not in (MANIFEST, ENVELOPE, TIME_STAMP)}
     report.count("files by SHA-256", len(present))
     text = archive.read(MANIFEST)
-    told = views_of(text)
-    if told is None:
+    given = views_of(text)
+    if given is None:
         return report.find(MANIFEST + " cannot be read: not roulette-manifest of version 2 with "
                            "the number of its views")
-    archive.views = told
-    made = pretty({"format": "roulette-manifest", "version": 2, "run": archive.run, "views": told,
+    archive.views = given
+    made = pretty({"format": "roulette-manifest", "version": 2, "run": archive.run, "views": given,
                    "files": [present[name] for name in sorted(present)]}).encode()
     if text == made:
         return None
@@ -1338,8 +1338,8 @@ def check_chains(archive: Archive, report: Report) -> None:
         return
     before = len(report.findings)
     try:
-        told = from_json(text)
-        old, root = dict(told["processes"]), told["merkle_root"]
+        given = from_json(text)
+        old, root = dict(given["processes"]), given["merkle_root"]
     except (ValueError, KeyError, TypeError):
         return report.find("chains.json cannot be read")
     for name in sorted(set(old) | set(processes)):
@@ -1492,13 +1492,13 @@ def statement_of(archive: Archive, verdict: Record) -> Record:
 
 def check_statement(archive: Archive, report: Report, payload: bytes, verdict: Record) -> None:
     try:
-        told, due = from_json(payload), statement_of(archive, verdict)
-        for what, told_part, due_part in (
-                ("another manifest", told["subject"], due["subject"]),
-                ("another experiment", told["predicate"]["configuration"],
+        given, due = from_json(payload), statement_of(archive, verdict)
+        for what, given_part, due_part in (
+                ("another manifest", given["subject"], due["subject"]),
+                ("another experiment", given["predicate"]["configuration"],
                  due["predicate"]["configuration"]),
-                ("other results than verdict.json", told["predicate"], due["predicate"])):
-            if told_part != due_part:
+                ("other results than verdict.json", given["predicate"], due["predicate"])):
+            if given_part != due_part:
                 return report.find("%s: it states %s" % (ENVELOPE, what))
         if payload != pretty(due).encode():
             report.find(ENVELOPE + ": its statement is not in the tool's canonical format")
@@ -1510,10 +1510,10 @@ def check_statement(archive: Archive, report: Report, payload: bytes, verdict: R
 def open_envelope(text: bytes) -> Union[str, Tuple[bytes, List[Tuple[str, bytes]]]]:
     """(payload, [(key id, signature)]) of the one spelling of an envelope; else what is wrong."""
     try:
-        told = from_json(text)
-        payload = base64.b64decode(told["payload"], validate=True)
+        given = from_json(text)
+        payload = base64.b64decode(given["payload"], validate=True)
         signatures = [(one["keyid"], base64.b64decode(one["sig"], validate=True))
-                      for one in told["signatures"]]
+                      for one in given["signatures"]]
         made = {"payload": base64.b64encode(payload).decode(), "payloadType": PAYLOAD_TYPE,
                 "signatures": [{"keyid": keyid, "sig": base64.b64encode(raw).decode()}
                                for keyid, raw in signatures]}
@@ -2148,8 +2148,8 @@ class Wallet:
 
     def has_signed(self, tx: Transaction, listed: Record, coins: Coins) -> bool:
         """A coin that never reached the chain is taken as the record lists it."""
-        spent = [coins.get(one[0], (told["amount_sat"], bytes.fromhex(told["script"])))
-                 for one, told in zip(tx.inputs, listed["prevouts"])]
+        spent = [coins.get(one[0], (given["amount_sat"], bytes.fromhex(given["script"])))
+                 for one, given in zip(tx.inputs, listed["prevouts"])]
         hashes = tx.segwit_sighashes(spent) if self.ecdsa else tx.taproot_sighashes(spent)
         signatures = [one[0][:-1] for one in tx.witness if one[1:] == [self.key]] if self.ecdsa \
             else [one[0] for one in tx.witness if len(one) == 1]
@@ -2426,7 +2426,7 @@ LONGEST_ENTRY = 1 << 16
 MOST_PEOPLE = 100
 ALL_MAY = {"founded", "refused", "lever-engaged", "lever-found", "people-proposed",
            "people-agreed"}
-# What a run does, in the order in which a difference is told.
+# What a run does, in the order in which a difference is reported.
 DEED = (("kind", "kind of system"), ("experiment", "experiment file (SHA-256)"), ("seed", "seed"),
         ("duration_s", "duration"), ("place", "machine or folder"), ("targets", "list of targets"),
         ("blast_radius", "blast radius"), ("schedule", "schedule"))
@@ -2441,18 +2441,18 @@ class Forbidden(Exception):
 class People:
     """Of the log's first entry, or of a change that came into force."""
 
-    def __init__(self, told: Record) -> None:
-        self.told = told
+    def __init__(self, given: Record) -> None:
+        self.given = given
         self.roles: Dict[str, str] = {}
         self.keys: Dict[str, bytes] = {}
-        if set(told) != {"format", "version", "approvals_needed", "approvals_for", "people"} or \
-                (told["format"], told["version"]) != ("roulette-people", 1):
+        if set(given) != {"format", "version", "approvals_needed", "approvals_for", "people"} or \
+                (given["format"], given["version"]) != ("roulette-people", 1):
             raise Forbidden("people: not roulette-people of version 1")
-        self.needed = told["approvals_needed"]
-        self.clusters_too = told["approvals_for"] == ["system", "cluster"]
-        if not self.clusters_too and told["approvals_for"] != ["system"]:
+        self.needed = given["approvals_needed"]
+        self.clusters_too = given["approvals_for"] == ["system", "cluster"]
+        if not self.clusters_too and given["approvals_for"] != ["system"]:
             raise Forbidden("people: approvals_for")
-        for person in told["people"]:
+        for person in given["people"]:
             name, key = person["name"], person["public_key"]
             if set(person) != {"name", "role", "public_key"} or person["role"] not in MAY or \
                     not re.match(r"[a-z0-9._-]{1,64}\Z", name) or \
@@ -2515,8 +2515,8 @@ class Governance:
     def parse(line: bytes) -> Optional[Tuple[Record, str, bytes]]:
         """(entry, its text, signature) of the one spelling; None."""
         try:
-            told = from_json(line)
-            entry, signature = told["entry"], bytes.fromhex(told["signature"])
+            given = from_json(line)
+            entry, signature = given["entry"], bytes.fromhex(given["signature"])
             text = json.dumps(entry, separators=(",", ":"), sort_keys=True, ensure_ascii=False)
             spelling = '{"entry":%s,"signature":"%s"}' % (text, signature.hex())
             good = len(line) <= LONGEST_ENTRY and spelling.encode() == line and \
@@ -2622,7 +2622,7 @@ class Governance:
 
     def propose(self, entry: Record) -> None:
         people = People(entry["facts"]["people"])
-        if people.told == self.people.told:
+        if people.given == self.people.given:
             raise Forbidden("the proposal changes nothing")
         for number, order in self.orders.items():
             if order["key"] in people.keys.values():
@@ -2847,7 +2847,7 @@ class Governance:
             return ""
         run, journal = self.runs[last["facts"]["run"]], archive.json("journal.json")
         kind = "system" if "terms" in archive.json("environment.json") else "cluster"
-        for what, told, due in (
+        for what, given, due in (
                 ("kind of system", run["facts"].get("kind"), kind),
                 ("experiment.yaml", run["facts"].get("experiment"),
                  archive.sha256("experiment.yaml")),
@@ -2856,7 +2856,7 @@ class Governance:
                 ("schedule", run["facts"].get("schedule"), journal["schedule_hash"]),
                 ("history.ndjson", last["facts"].get("history"),
                  archive.sha256("history.ndjson"))):
-            if told != due:
+            if given != due:
                 self.findings.append("%s: its last run, entry %d, does not match this run's %s" %
                                      (AUDIT, last["facts"]["run"], what))
                 return ""

@@ -55,13 +55,15 @@ def main(program):
         folders = sorted(pathlib.Path(keep).iterdir(), key=lambda path: int(path.name))
         for folder in folders:
             archive = Folder(folder)
-            states = {one["id"]: one["state"] for one in archive.json("verdict.json")["claims"]}
-            if states.get("records-complete") == "open":
+            verdict = archive.json("verdict.json")
+            states = {one["id"]: one["status"] for one in verdict["invariants"]}
+            if any((one["id"], one["state"]) == ("records-complete", "open")
+                   for one in verdict.get("claims", [])):
                 continue
             found = violated_claims(archive)
             fails += len(found)
             out += ["%s: %s is %s there" % ((folder / "test").read_text(), claim, states[claim])
-                    for claim in found if states[claim] != "violated"]
+                    for claim in found if states[claim] != "fail"]
     if len(folders) < LEAST_RUNS or fails < LEAST_FAILS:
         out.append("too few runs or violations were compared")
     print(*out, "%d runs, %d violations" % (len(folders), fails), sep="\n")

@@ -49,8 +49,8 @@ class Wallet:
 
     def has_signed(self, tx: Transaction, listed: Record, coins: Coins) -> bool:
         """A coin that never reached the chain is taken as the record lists it."""
-        spent = [coins.get(one[0], (told["amount_sat"], bytes.fromhex(told["script"])))
-                 for one, told in zip(tx.inputs, listed["prevouts"])]
+        spent = [coins.get(one[0], (given["amount_sat"], bytes.fromhex(given["script"])))
+                 for one, given in zip(tx.inputs, listed["prevouts"])]
         hashes = tx.segwit_sighashes(spent) if self.ecdsa else tx.taproot_sighashes(spent)
         signatures = [one[0][:-1] for one in tx.witness if one[1:] == [self.key]] if self.ecdsa \
             else [one[0] for one in tx.witness if len(one) == 1]

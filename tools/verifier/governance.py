@@ -17,7 +17,7 @@ LONGEST_ENTRY = 1 << 16
 MOST_PEOPLE = 100
 ALL_MAY = {"founded", "refused", "lever-engaged", "lever-found", "people-proposed",
            "people-agreed"}
-# What a run does, in the order in which a difference is told.
+# What a run does, in the order in which a difference is reported.
 DEED = (("kind", "kind of system"), ("experiment", "experiment file (SHA-256)"), ("seed", "seed"),
         ("duration_s", "duration"), ("place", "machine or folder"), ("targets", "list of targets"),
         ("blast_radius", "blast radius"), ("schedule", "schedule"))
@@ -32,18 +32,18 @@ class Forbidden(Exception):
 class People:
     """Of the log's first entry, or of a change that came into force."""
 
-    def __init__(self, told: Record) -> None:
-        self.told = told
+    def __init__(self, given: Record) -> None:
+        self.given = given
         self.roles: Dict[str, str] = {}
         self.keys: Dict[str, bytes] = {}
-        if set(told) != {"format", "version", "approvals_needed", "approvals_for", "people"} or \
-                (told["format"], told["version"]) != ("roulette-people", 1):
+        if set(given) != {"format", "version", "approvals_needed", "approvals_for", "people"} or \
+                (given["format"], given["version"]) != ("roulette-people", 1):
             raise Forbidden("people: not roulette-people of version 1")
-        self.needed = told["approvals_needed"]
-        self.clusters_too = told["approvals_for"] == ["system", "cluster"]
-        if not self.clusters_too and told["approvals_for"] != ["system"]:
+        self.needed = given["approvals_needed"]
+        self.clusters_too = given["approvals_for"] == ["system", "cluster"]
+        if not self.clusters_too and given["approvals_for"] != ["system"]:
             raise Forbidden("people: approvals_for")
-        for person in told["people"]:
+        for person in given["people"]:
             name, key = person["name"], person["public_key"]
             if set(person) != {"name", "role", "public_key"} or person["role"] not in MAY or \
                     not re.match(r"[a-z0-9._-]{1,64}\Z", name) or \
@@ -106,8 +106,8 @@ class Governance:
     def parse(line: bytes) -> Optional[Tuple[Record, str, bytes]]:
         """(entry, its text, signature) of the one spelling; None."""
         try:
-            told = from_json(line)
-            entry, signature = told["entry"], bytes.fromhex(told["signature"])
+            given = from_json(line)
+            entry, signature = given["entry"], bytes.fromhex(given["signature"])
             text = json.dumps(entry, separators=(",", ":"), sort_keys=True, ensure_ascii=False)
             spelling = '{"entry":%s,"signature":"%s"}' % (text, signature.hex())
             good = len(line) <= LONGEST_ENTRY and spelling.encode() == line and \
@@ -213,7 +213,7 @@ class Governance:
 
     def propose(self, entry: Record) -> None:
         people = People(entry["facts"]["people"])
-        if people.told == self.people.told:
+        if people.given == self.people.given:
             raise Forbidden("the proposal changes nothing")
         for number, order in self.orders.items():
             if order["key"] in people.keys.values():
@@ -438,7 +438,7 @@ class Governance:
             return ""
         run, journal = self.runs[last["facts"]["run"]], archive.json("journal.json")
         kind = "system" if "terms" in archive.json("environment.json") else "cluster"
-        for what, told, due in (
+        for what, given, due in (
                 ("kind of system", run["facts"].get("kind"), kind),
                 ("experiment.yaml", run["facts"].get("experiment"),
                  archive.sha256("experiment.yaml")),
@@ -447,7 +447,7 @@ class Governance:
                 ("schedule", run["facts"].get("schedule"), journal["schedule_hash"]),
                 ("history.ndjson", last["facts"].get("history"),
                  archive.sha256("history.ndjson"))):
-            if told != due:
+            if given != due:
                 self.findings.append("%s: its last run, entry %d, does not match this run's %s" %
                                      (AUDIT, last["facts"]["run"], what))
                 return ""

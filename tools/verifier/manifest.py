@@ -20,9 +20,9 @@ AUDIT = "audit.ndjson"  # where a governance folder was in force
 def views_of(manifest: bytes) -> Optional[int]:
     """How the views of a bundle are spelled, by number; None where no manifest says it."""
     try:
-        told = from_json(manifest)
-        views = told["views"]
-        if told["format"] != "roulette-manifest" or told["version"] != 2:
+        given = from_json(manifest)
+        views = given["views"]
+        if given["format"] != "roulette-manifest" or given["version"] != 2:
             return None
     except (ValueError, KeyError, TypeError, RecursionError):
         return None
@@ -40,12 +40,12 @@ def check_manifest(archive: Archive, report: Report, needed: List[str]) -> None:
                if name not in (MANIFEST, ENVELOPE, TIME_STAMP)}
     report.count("files by SHA-256", len(present))
     text = archive.read(MANIFEST)
-    told = views_of(text)
-    if told is None:
+    given = views_of(text)
+    if given is None:
         return report.find(MANIFEST + " cannot be read: not roulette-manifest of version 2 with "
                            "the number of its views")
-    archive.views = told
-    made = pretty({"format": "roulette-manifest", "version": 2, "run": archive.run, "views": told,
+    archive.views = given
+    made = pretty({"format": "roulette-manifest", "version": 2, "run": archive.run, "views": given,
                    "files": [present[name] for name in sorted(present)]}).encode()
     if text == made:
         return None
@@ -114,8 +114,8 @@ def check_chains(archive: Archive, report: Report) -> None:
         return
     before = len(report.findings)
     try:
-        told = from_json(text)
-        old, root = dict(told["processes"]), told["merkle_root"]
+        given = from_json(text)
+        old, root = dict(given["processes"]), given["merkle_root"]
     except (ValueError, KeyError, TypeError):
         return report.find("chains.json cannot be read")
     for name in sorted(set(old) | set(processes)):

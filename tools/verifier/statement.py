@@ -56,13 +56,13 @@ def statement_of(archive: Archive, verdict: Record) -> Record:
 
 def check_statement(archive: Archive, report: Report, payload: bytes, verdict: Record) -> None:
     try:
-        told, due = from_json(payload), statement_of(archive, verdict)
-        for what, told_part, due_part in (
-                ("another manifest", told["subject"], due["subject"]),
-                ("another experiment", told["predicate"]["configuration"],
+        given, due = from_json(payload), statement_of(archive, verdict)
+        for what, given_part, due_part in (
+                ("another manifest", given["subject"], due["subject"]),
+                ("another experiment", given["predicate"]["configuration"],
                  due["predicate"]["configuration"]),
-                ("other results than verdict.json", told["predicate"], due["predicate"])):
-            if told_part != due_part:
+                ("other results than verdict.json", given["predicate"], due["predicate"])):
+            if given_part != due_part:
                 return report.find("%s: it states %s" % (ENVELOPE, what))
         if payload != pretty(due).encode():
             report.find(ENVELOPE + ": its statement is not in the tool's canonical format")
@@ -74,10 +74,10 @@ def check_statement(archive: Archive, report: Report, payload: bytes, verdict: R
 def open_envelope(text: bytes) -> Union[str, Tuple[bytes, List[Tuple[str, bytes]]]]:
     """(payload, [(key id, signature)]) of the one spelling of an envelope; else what is wrong."""
     try:
-        told = from_json(text)
-        payload = base64.b64decode(told["payload"], validate=True)
+        given = from_json(text)
+        payload = base64.b64decode(given["payload"], validate=True)
         signatures = [(one["keyid"], base64.b64decode(one["sig"], validate=True))
-                      for one in told["signatures"]]
+                      for one in given["signatures"]]
         made = {"payload": base64.b64encode(payload).decode(), "payloadType": PAYLOAD_TYPE,
                 "signatures": [{"keyid": keyid, "sig": base64.b64encode(raw).decode()}
                                for keyid, raw in signatures]}
