@@ -23,7 +23,7 @@
 #include "chaos/workload/payments/driver/driver_node.h"
 #include "chaos/workload/payments/driver/listed_orders.h"
 #include "chaos/workload/payments/funding.h"
-#include "chaos/workload/payments/judge/after_faults.h"
+#include "chaos/workload/payments/judge/payment_clock.h"
 #include "chaos/workload/payments/mined_chain.h"
 #include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
