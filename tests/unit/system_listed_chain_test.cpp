@@ -120,6 +120,9 @@ TEST_CASE("a listed order is paid once only with its exact amount in its own ass
   const Judgement in_token = ListedStory().send("0xorder", kEthers, "0xtoken").judged();
   REQUIRE(in_token.findings.size() == 1);
   CHECK(in_token.findings[0].code == "other-asset");
+  ListedStory with_gas;
+  with_gas.send("0xorder", 1, "gas").payments.statuses = {{"1", PaymentStatus::Failed, 50}};
+  CHECK(with_gas.judged().findings.empty());
   CHECK(ListedStory().send("0xorder", 0).judged().paid == 0);
 }
 

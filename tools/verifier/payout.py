@@ -25,7 +25,6 @@ class Order(NamedTuple):
     amount: int
     received: int = 0  # the sum of the transfers to its address
     payments: int = 0  # the same, with a transfer in a wrong unit counted as one payment
-    other_asset: bool = False  # whether its address got one
 
 
 class Payouts:
@@ -117,8 +116,6 @@ class Payouts:
                 script, amount = self.script_of(one["to"]), big_amount(one, "amount")
                 if not one.get("asset"):
                     self.take_transfer(tx["txid"], script, amount)
-                elif amount and script in self.orders:
-                    self.orders[script] = self.orders[script]._replace(other_asset=True)
         return text(block, "parent"), text(block, "hash")
 
     def take_transfer(self, txid: str, script: bytes, amount: int) -> None:
@@ -172,7 +169,7 @@ def paid_once_and_in_full(run: Payouts) -> Iterator[Violation]:
             continue  # too small to tell one payment from two
         if order.payments >= 2 * least:
             yield "no-duplicate-payment", "paid-twice: " + order.key
-        elif not least <= order.received <= order.amount and (order.received or order.other_asset):
+        elif order.received and not least <= order.received <= order.amount:
             yield "exact-amounts", "other-amount: " + order.key
         if order.received and run.refused.get(order.key):
             yield "answers-match-payments", "refused-and-paid: " + order.key

@@ -94,6 +94,8 @@ std::optional<judge::Claim> nonce_unique(const PaymentFacts& facts) {
   const auto is_schnorr = [](const NonceUse& use) { return use.signature->is_schnorr; };
   if (payments.chain.listing && uses.empty() && !facts.mined.all.empty())
     out.add(Claim::waived({}, "system.chain.driver", judge::Finding("signatures-not-listed")));
+  else if (payments.chain.listing && !payments.chain.listing->dropped.empty())
+    out.add(Claim::waived({}, "system.chain.driver", judge::Finding("dropped-not-compared")));
   else if (std::ranges::any_of(uses, is_schnorr))
     out.add(Claim::waived({}, "system.payment", judge::Finding("schnorr-nonces-not-observable")));
   else if (!has_two_own_nonces(facts))
@@ -120,6 +122,10 @@ constexpr judge::Wording kNonceWording[] = {
     {"transactions-unread",
      "the nonces of {count#broadcast} at a tap were not compared: too large or malformed",
      "Look up those requests in `state/taps.ndjson` and in the service's log."},
+    {"dropped-not-compared",
+     "no nonce repeats in the blocks, but the signatures of transactions that were replaced or "
+     "dropped are not listed",
+     "Compare their `r` with those of the transactions that replaced them, in the service's log."},
     {"signatures-not-listed",
      "the chain driver lists no signatures, so their nonces were not compared",
      "Let the driver add `signatures` to each transaction of a block, as evm_chain.py does."},

@@ -68,23 +68,31 @@ constexpr judge::Wording kDuplicateWording[] = {
 
 // ---- no-lost-withdrawal ----
 
-void no_lost_withdrawal(const PaymentFacts& facts, const OrderFacts& order, Claim& out) {
+// Whether the order is still owed after its deadline. `doubts` gets why that is undecided.
+bool is_overdue(const PaymentFacts& facts, const OrderFacts& order, std::vector<Finding>& doubts) {
   const std::optional<std::int64_t> owed_us = order.owed_since_us();
-  if (!owed_us || !order.payments.empty() || !order.other_assets.empty() ||
-      order.last_status == PaymentStatus::Failed)
-    return;
+  if (!owed_us || !order.payments.empty() || order.last_status == PaymentStatus::Failed)
+    return false;
   const std::string& id = order.order->id;
-  if (!facts.terms.paid_within_us)
-    return out.doubts.push_back({"unpaid-without-deadline", {{"order", id}}});
+  const std::optional<std::int64_t>& allowed_us = facts.terms.paid_within_us;
   const judge::Interval owed{std::max(*owed_us, facts.last_return_us), facts.payments.end_us};
-  const std::int64_t overrun_us = facts.clock.counted_us(owed) - *facts.terms.paid_within_us;
-  if (overrun_us < 0) {
-    return out.doubts.push_back(
-        {"unpaid-before-deadline", {{"order", id}, {"left_ms", -overrun_us / 1000}}});
-  }
-  if (!facts.has_worked) return out.doubts.push_back({"does-not-work-yet", {{"count", 1}}});
-  if (facts.payments.deadlines.is_in_doubt({owed, overrun_us}))
-    return out.doubts.push_back({"unpaid-while-stalled", {{"count", 1}, {"order", id}}});
+  const std::int64_t overrun_us = facts.clock.counted_us(owed) - allowed_us.value_or(0);
+  if (!allowed_us)
+    doubts.push_back({"unpaid-without-deadline", {{"order", id}}});
+  else if (overrun_us < 0)
+    doubts.push_back({"unpaid-before-deadline", {{"order", id}, {"left_ms", -overrun_us / 1000}}});
+  else if (!facts.has_worked && order.other_assets.empty())
+    doubts.push_back({"does-not-work-yet", {{"count", 1}}});
+  else if (facts.payments.deadlines.is_in_doubt({owed, overrun_us}))
+    doubts.push_back({"unpaid-while-stalled", {{"count", 1}, {"order", id}}});
+  else
+    return true;
+  return false;
+}
+
+// An order that got another asset instead violates `exact-amounts`.
+void no_lost_withdrawal(const PaymentFacts& facts, const OrderFacts& order, Claim& out) {
+  if (!is_overdue(facts, order, out.doubts) || !order.other_assets.empty()) return;
   const std::string promise = order.accepted_us ? "accepted" : "paid";
   out.violations.push_back(about_order(facts, order, "lost", {{"promise", promise}}));
   if (!first_fault_us(facts.payments))
@@ -188,7 +196,9 @@ std::size_t moved_digits(const std::string& asked, const std::string& paid) {
 }
 
 void exact_amounts(const PaymentFacts& facts, const OrderFacts& order, Claim& out) {
-  if (order.payments.empty() && !order.other_assets.empty()) {
+  // Before the deadline, another asset may be gas that precedes the payment.
+  if (std::vector<Finding> doubts;
+      !order.other_assets.empty() && is_overdue(facts, order, doubts)) {
     const Arrival& first = order.other_assets.front();
     return out.violations.push_back(about_order(facts, order, "other-asset",
                                                 {{"amount", first.transfer().amount.text()},

@@ -65,6 +65,10 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   const auto why = progress.done_us.empty() ? never_accepted(history) : std::nullopt;
   if (why) out.doubt(judge::Topic::Invariants, *why);
   for (const judge::Finding& doubt : facts.doubts) out.doubt(judge::Topic::Invariants, doubt);
+  // Records that contradict each other are damaged, although each line is valid.
+  if (facts.orders.empty() && !history.payments.orders.empty() &&
+      facts.doubts.front().code != "order-too-small")
+    out.doubt(judge::Topic::Records, facts.doubts.front());
   describe_coverage(history, out);
   const std::optional<CustomerAccount> customers = judge_customers(history, facts);
   const std::vector<judge::RuleResult> results = judge::claims_about(facts);
