@@ -131,9 +131,7 @@ TEST_CASE("a series keeps the signatures of its blocks, and finds a nonce with a
     bitcoin::Transaction tx = chain.pay({run.orders[0]});
     tx.inputs.at(0).witness = {from_hex(signature).value()};
     chain.mine({tx});
-    const auto mined =
-        chaos::workload::payments::mined_signatures(name, chain.chain().blocks.back());
-    REQUIRE(mined.value().size() == 1);
+    REQUIRE(read_chain(chain.chain()).all.at(0).signatures.size() == 1);
     chaos::workload::payments::NodeFacts facts;
     REQUIRE(compare_series_nonces(run.path() + "/series", name, chain.chain(), facts).ok());
     return facts.earlier_signatures;

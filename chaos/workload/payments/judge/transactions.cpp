@@ -22,6 +22,28 @@ void add_ecdsa_signature(const std::optional<crypto::CompactEcdsa>& compact,
   std::copy_n(low->begin() + 32, 32, one.s.begin());
 }
 
+// Takes a DER integer off the front of `rest`, and puts it at the end of `out`.
+bool take_integer(ByteSpan& rest, std::span<std::uint8_t> out) {
+  if (rest.size() < 3 || rest[0] != 0x02 || rest[1] == 0 || rest[1] > rest.size() - 2) return false;
+  ByteSpan digits = rest.subspan(2, rest[1]);
+  rest = rest.subspan(2 + digits.size());
+  while (!digits.empty() && digits[0] == 0) digits = digits.subspan(1);
+  if (digits.size() > out.size()) return false;
+  std::ranges::copy_backward(digits, out.end());
+  return true;
+}
+
+// DER and a hash type (BIP 66). Libraries refuse a padded integer, and so does a node, but such a
+// signature at a tap still reveals the key.
+std::optional<crypto::CompactEcdsa> lenient_der(ByteSpan item) {
+  if (item.size() < 9 || item[0] != 0x30 || item[1] != item.size() - 3) return std::nullopt;
+  ByteSpan rest = item.subspan(2, item[1]);
+  crypto::CompactEcdsa out{};
+  const std::span<std::uint8_t> both(out);
+  const bool read = take_integer(rest, both.first(32)) && take_integer(rest, both.last(32));
+  return read && rest.empty() ? std::optional(out) : std::nullopt;
+}
+
 // BIP 341: the one item of a key-path spend, or the items before a script and its control block.
 std::vector<TransactionSignature> schnorr_signatures(const bitcoin::TxIn& input) {
   std::span<const Bytes> items = input.witness;
@@ -52,15 +74,12 @@ std::vector<ByteSpan> leading_pushes(ByteSpan script) {
   return out;
 }
 
-// An ECDSA signature is DER and a hash type (BIP 66).
 std::vector<TransactionSignature> signatures_of(const bitcoin::TxIn& input) {
   std::vector<TransactionSignature> out = schnorr_signatures(input);
   if (!out.empty()) return out;
   std::vector<ByteSpan> items = leading_pushes(input.script_sig);
   items.insert(items.end(), input.witness.begin(), input.witness.end());
-  for (const ByteSpan item : items) {
-    if (!item.empty()) add_ecdsa_signature(crypto::compact_of(item.first(item.size() - 1)), out);
-  }
+  for (const ByteSpan item : items) add_ecdsa_signature(lenient_der(item), out);
   return out;
 }
 
