@@ -412,6 +412,7 @@ class Report:
         self.findings: List[str] = []
         self.violations: List[str] = []
         self.unchecked: List[str] = []
+        self.is_safety_checked = False  # of one run
         self.counts: Dict[str, int] = {}
         self.other_views: Optional[int] = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names
@@ -2322,11 +2323,23 @@ def contradict(report: Report, verdict: Record, what: str) -> None:
         report.unconfirmed.append("PASS NOT CONFIRMED: verdict.json says pass, but " + what)
 
 
+def check_unchanged(archive: Archive, report: Report, verdict: Record) -> None:
+    """A verdict must admit that records were changed. check_safety() does this for a pass."""
+    try:
+        check_journal(archive)
+    except Unreadable as error:
+        states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
+        if verdict["verdict"] == "fail" and states.get("records-unchanged") != "open" or \
+                verdict["verdict"] == "inconclusive" and states.get("records-unchanged") == "shown":
+            report.find(str(error))
+
+
 def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
     terms = archive.json("environment.json").get("terms", {})
     written = archive.read("experiment.yaml").decode("utf-8", "replace")
     report.kind_of_rules = "signing" if "signing" in terms else "money"
     refuse_plug_ins(archive, written, terms)
+    check_unchanged(archive, report, verdict)
     if archive.json("journal.json").get("stopped_by") == "machine":
         if verdict["verdict"] != "inconclusive":
             contradict(report, verdict, "the test machine failed")
@@ -2352,6 +2365,7 @@ def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
             contradict(report, verdict, damage)
         report.counts = counts
         return report.unchecked.append("the safety claims, because of " + damage)
+    report.is_safety_checked = True
     for claim, lines in found.items():
         report.violations += lines
         if verdict["verdict"] != "fail":
@@ -3076,6 +3090,8 @@ class Exploration:
             report.find(EXPLORATION + ": it names another explored file than experiment.yaml")
         if stated["verdict"] != "fail" and any(run["verdict"] == "fail" for run in stated["runs"]):
             report.find("%s: it says %s, but its runs give fail" % (EXPLORATION, stated["verdict"]))
+        if any(CELL_RESULTS[cell["status"]] == "fail" for cell in stated["cells"]):
+            self.withhold_pass("it lists a cell that failed")
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
             one["reproduction"] for one in stated["findings"] if one["reproduction"]}
@@ -3110,6 +3126,9 @@ class Exploration:
                         (name, run["verdict"], verdict["verdict"]))
         if report.contradicts_earlier_runs(name, inner, run["verdict"], run.get("copy", 0)):
             self.withhold_pass(name + " contradicts an earlier run")
+        if inner.violations or not inner.is_safety_checked:
+            self.withhold_pass("%s has %s" % (name, "a violation" if inner.violations else
+                                              "records that could hide a violation"))
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         self.journals[number] = archive.sha256("journal.json")

@@ -145,6 +145,10 @@ class Verifier {
       find("verdict.json does not match the records (it differs in " + stated.difference +
            "): the records give " + judge::verdict_name(derived.verdict) +
            (derived.reasons.empty() ? "" : ": ") + joined(derived.reasons, "; "));
+    // No release bundled a failed run whose records were changed.
+    if (stated.match == judge::Match::OlderRules && derived.stated() == judge::VerdictKind::Fail &&
+        judge::has_changed_records(derived))
+      find("verdict.json does not match the records: " + joined(derived.reasons, "; "));
     // A bundle is made after its run, so this is somebody's attempt to have views left unchecked.
     if (stated_ && out_.views > 0 && out_.views < stated_->wording)
       find(std::string(kManifestFile) + ": it claims views of number " +

@@ -17,7 +17,7 @@ import tempfile
 import unittest
 from typing import Any, Callable, Dict, List
 
-from verify_bundle_test import FORGER_SEED, Forger, auditor
+from verify_bundle_test import FORGER_SEED, Forger, auditor, verified
 
 ROULETTE = ""
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/9151b64a"
@@ -115,6 +115,27 @@ class Explorations(ResealedExploration):
         for verdict in ("pass", "fail"):
             self.gives(self.sealed(self.exploration("exploration-" + verdict)), 0,
                        "derived again from the records: " + verdict)
+
+    def test_failed_runs_that_are_relabelled_do_not_confirm_a_pass(self) -> None:
+        forger = self.exploration("exploration-fail")
+        stated = json.loads(forger.files["explore.json"])
+        for number, listed in enumerate(stated["runs"], 1):
+            if listed["verdict"] == "fail":
+                run = self.opened(forger.files["bundles/%05d.tar" % number])
+                verdict = json.loads(run.files["verdict.json"]) | {"verdict": "inconclusive"}
+                run.files["verdict.json"] = (json.dumps(verdict, indent=2) + "\n").encode()
+                forger.files["bundles/%05d.tar" % number] = run.remade(views=self.views(run)).tar()
+                listed["verdict"] = "inconclusive"
+        for cell in stated["cells"]:
+            cell["status"] = "held"
+        stated["verdict"] = "pass"
+        forger.files["explore.json"] = (json.dumps(stated, indent=2) + "\n").encode()
+        self.path.write_bytes(self.sealed(forger).tar())
+        code, out = verified(self.path)
+        self.assertEqual(code, NOT_CONFIRMED, out)
+        self.assertIn("has a violation", out)
+        done = subprocess.run([ROULETTE, "verify", self.path], capture_output=True, check=False)
+        self.assertIn(done.returncode, (NOT_AUTHENTIC, NOT_CONFIRMED), done.stdout)
 
     def test_a_run_that_the_exploration_does_not_list(self) -> None:
         forger = self.exploration()

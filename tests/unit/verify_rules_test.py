@@ -141,6 +141,15 @@ class Rules(Verifiers):
         forger.files["verdict.json"] = self.released("system-pass").files["verdict.json"]
         self.both(forger.remade(views=1), 2, "PASS NOT CONFIRMED")
 
+    def test_a_record_that_was_changed_behind_a_stored_failure_is_not_authentic(self):
+        forger = self.released("cluster-fail")
+        forger.files["history.ndjson"] += forger.files["history.ndjson"].splitlines(True)[-1]
+        forger.own_key()
+        forger.list_files(1)
+        verdict = json.loads(forger.files["verdict.json"])
+        forger.seal(auditor.pretty(auditor.statement_of(forger, verdict)).encode())
+        self.both(forger, 1, "history.ndjson was changed")
+
     def test_what_is_no_version_is_not_authentic(self):
         for rules in (0, -2, "2", 2.0, None, True):
             forger = edit_verdict(self.made("system.tar"),

@@ -62,6 +62,8 @@ class Exploration:
             report.find(EXPLORATION + ": it names another explored file than experiment.yaml")
         if stated["verdict"] != "fail" and any(run["verdict"] == "fail" for run in stated["runs"]):
             report.find("%s: it says %s, but its runs give fail" % (EXPLORATION, stated["verdict"]))
+        if any(CELL_RESULTS[cell["status"]] == "fail" for cell in stated["cells"]):
+            self.withhold_pass("it lists a cell that failed")
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
             one["reproduction"] for one in stated["findings"] if one["reproduction"]}
@@ -96,6 +98,9 @@ class Exploration:
                         (name, run["verdict"], verdict["verdict"]))
         if report.contradicts_earlier_runs(name, inner, run["verdict"], run.get("copy", 0)):
             self.withhold_pass(name + " contradicts an earlier run")
+        if inner.violations or not inner.is_safety_checked:
+            self.withhold_pass("%s has %s" % (name, "a violation" if inner.violations else
+                                              "records that could hide a violation"))
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         self.journals[number] = archive.sha256("journal.json")

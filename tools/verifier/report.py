@@ -37,6 +37,7 @@ class Report:
         self.findings: List[str] = []
         self.violations: List[str] = []
         self.unchecked: List[str] = []
+        self.is_safety_checked = False  # of one run
         self.counts: Dict[str, int] = {}
         self.other_views: Optional[int] = None  # their number, where it is later than ours
         self.rules = CURRENT_RULES  # that verdict.json names

@@ -52,11 +52,23 @@ def contradict(report: Report, verdict: Record, what: str) -> None:
         report.unconfirmed.append("PASS NOT CONFIRMED: verdict.json says pass, but " + what)
 
 
+def check_unchanged(archive: Archive, report: Report, verdict: Record) -> None:
+    """A verdict must admit that records were changed. check_safety() does this for a pass."""
+    try:
+        check_journal(archive)
+    except Unreadable as error:
+        states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
+        if verdict["verdict"] == "fail" and states.get("records-unchanged") != "open" or \
+                verdict["verdict"] == "inconclusive" and states.get("records-unchanged") == "shown":
+            report.find(str(error))
+
+
 def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
     terms = archive.json("environment.json").get("terms", {})
     written = archive.read("experiment.yaml").decode("utf-8", "replace")
     report.kind_of_rules = "signing" if "signing" in terms else "money"
     refuse_plug_ins(archive, written, terms)
+    check_unchanged(archive, report, verdict)
     if archive.json("journal.json").get("stopped_by") == "machine":
         if verdict["verdict"] != "inconclusive":
             contradict(report, verdict, "the test machine failed")
@@ -82,6 +94,7 @@ def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
             contradict(report, verdict, damage)
         report.counts = counts
         return report.unchecked.append("the safety claims, because of " + damage)
+    report.is_safety_checked = True
     for claim, lines in found.items():
         report.violations += lines
         if verdict["verdict"] != "fail":
