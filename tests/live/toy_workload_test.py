@@ -59,9 +59,11 @@ class StoreCase(unittest.TestCase):
         self.check_refused_by_others(bundle)
 
     def check_refused_by_others(self, bundle):
-        for verifier in ((TOOL, "verify"), PYTHON_VERIFIER):
+        """Python stops at an exploration's first run, which has the workload and no fault."""
+        for verifier, unknown in (((TOOL, "verify"), self.unknown_to_others),
+                                  (PYTHON_VERIFIER, self.unknown_to_others + "|workload `store`")):
             self.assertRegex(self.call(2, *verifier, *bundle),
-                             "not verified: .* does not have the " + self.unknown_to_others)
+                             f"not verified: .* does not have the ({unknown})")
 
     def report_page(self, run):
         """The page without its data and scripts."""

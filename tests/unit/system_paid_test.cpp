@@ -94,7 +94,7 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   const Judgement judged = twice.judge();
   REQUIRE(judged.findings.size() == 1);
   const chaos::judge::Finding& finding = judged.findings[0];
-  CHECK(is_finding(finding, {"paid-twice", {{"order", "pay-1"}, {"paid_sat", 2 * kAmount}}}));
+  CHECK(is_finding(finding, {"paid-twice", {{"order", "pay-1"}, {"times", 2}}}));
   REQUIRE(finding.causes.size() == 2);
   for (const auto& tx : {first, second})
     CHECK(has_finding(finding.causes,
