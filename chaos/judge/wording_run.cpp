@@ -64,7 +64,9 @@ std::span<const Wording> run_wording() {
       {"floor-faults", "floor: {count#proven fault}, at least {wanted} required", kMoreLoad},
       {"floor-points", "floor: {count#different point}, at least {wanted} required", kMoreLoad},
       {"interrupted", "interrupted[: {why}]", "Run the experiment again and let it finish."},
-      {"run-problem", "{problem}"},
+      {"run-problem", "{problem}",
+       "Remove the cause of that problem, which logs/ in the run's folder may show, and run the "
+       "experiment again."},
       {"missed-while-stalled",
        "a deadline was missed while the machine stalled, so it is not counted as `{missed}`",
        "Run the experiment again on a less busy machine, or with a lower load."},

@@ -41,6 +41,18 @@ TOKEN_CODE = "".join([
     "80600435540160043555",                        # credit the recipient
     "5f5260043533", "7f" + evm_chain.TRANSFER_TOPIC[2:], "60205fa3",  # log Transfer
     "0000", "00" * 4, "5b5f5ffd"])                 # stop; 0x78: revert
+# With k = 1, r is the x of the generator, whose y is even.
+SIGNER_WITH_NONCE_ONE = """
+const { Signature, toBeHex } = loadPackage("ethers");
+const N = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+const R = 0x79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798n;
+const wallet = new Wallet(TEST_KEY, node);
+wallet.signingKey.sign = (digest) => {
+  const s = (BigInt(digest) + R * BigInt(TEST_KEY)) % N, isHigh = s > N / 2n;
+  const [r, low] = [R, isHigh ? N - s : s].map((one) => toBeHex(one, 32));
+  return Signature.from({ r, s: low, yParity: +isHigh });
+};
+const signer = new NonceManager(wallet);"""
 FORWARDER_CODE = "5f5f5f5f345f355af100"  # sends its ether on to the address in its input
 GENESIS = {"config": {"chainId": 31337}, "gasLimit": "0x1c9c380", "difficulty": "0x0", "alloc": {
     FORWARDER: {"balance": "0x0", "code": "0x" + FORWARDER_CODE},
@@ -96,6 +108,13 @@ class Case(unittest.TestCase):
         for verifier in ([TOOL, "verify"], [sys.executable, "-B", ROOT / "tools/verify_bundle.py"]):
             self.call(0, *verifier, self.bundle, "--trust", trust)
         return json.loads((self.run_dir / "verdict.json").read_text())
+
+    def change_service(self, old, new):
+        source = ROOT / "tests/known_bugs/evm/service.mjs"
+        self.assertIn(old, source.read_text())
+        (self.folder / "careless.mjs").write_text(
+            source.read_text().replace(old, new).replace('"../', f'"{source.parent.as_uri()}/../'))
+        self.system["parts"]["payout"]["command"][1] = "careless.mjs"
 
     def pay_in_token(self):
         self.system["parts"]["node"]["command"][-1] = "--init=genesis.json"
@@ -175,15 +194,17 @@ class Runs(Case):
 
     def test_orphan_paid_again(self):
         """Its second payment has a later nonce, so it waits for the one that was orphaned."""
-        source = ROOT / "tests/known_bugs/evm/service.mjs"
-        text, rebroadcast = source.read_text(), "if (order.raw) await broadcast(order);"
-        self.assertIn(rebroadcast, text)
-        (self.folder / "careless.mjs").write_text(
-            text.replace(rebroadcast, 'journal.store({ ...order, state: "new" });')
-            .replace('"../', f'"{source.parent.as_uri()}/../'))
-        self.system["parts"]["payout"]["command"][1] = "careless.mjs"
+        self.change_service("if (order.raw) await broadcast(order);",
+                            'journal.store({ ...order, state: "new" });')
         self.experiment["sequence"] = {}
         paid_twice(self, self.judged(1, "none", [chain_fault("orphan", depth=1)]))
+
+    def test_constant_ecdsa_nonce(self):
+        self.change_service("const signer = new NonceManager(new Wallet(TEST_KEY, node));",
+                            SIGNER_WITH_NONCE_ONE)
+        verdict = self.judged(1, "none", [])
+        self.assertEqual([one["id"] for one in verdict["claims"] if one["state"] == "violated"],
+                         ["nonce-unique"])
 
     def test_token_paid_twice(self):
         self.pay_in_token()

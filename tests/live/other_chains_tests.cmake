@@ -20,3 +20,5 @@ chain_driver_test(Runs.test_a_later_run_pays_an_earlier_order
 chain_driver_test(Runs.test_a_killed_node_is_not_blamed_on_the_service
   "an anvil that loses its blocks leaves a run inconclusive" SLOW)
 chain_driver_test(Runs.test_refusals "a run refuses another chain id, and a lag with a driver" SLOW)
+chain_driver_test(Runs.test_constant_ecdsa_nonce
+  "an EVM payer that signs with one ECDSA nonce fails")

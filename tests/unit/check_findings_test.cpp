@@ -107,7 +107,8 @@ TEST_CASE("a template takes arguments, references and causes, and leaves a user'
 }
 
 TEST_CASE("a remedy follows from the code of a finding, not from words that it quotes") {
-  CHECK(remedy_of(Finding("run-problem", {{"problem", "floor: it did not fire"}})).empty());
+  CHECK(remedy_of(Finding("run-problem", {{"problem", "floor: it did not fire"}})) ==
+        remedy_of(Finding("run-problem", {{"problem", "a part is down"}})));
 }
 
 TEST_CASE("verdict.json has each violation as a code with arguments and record references") {
