@@ -46,8 +46,7 @@ class SigningSeries {
         if (const std::string* first = earlier_run_with(nonce, digest))
           out.push_back({"nonce-of-earlier-run", {{"nonce", nonce}, {"run", *first}}});
       }
-      // Older runs began again at `first_slot`, with a signer that the user had reset.
-      if (!digest.slot || history.folder_version < judge::FolderVersion::WithNodeFacts) continue;
+      if (!digest.slot) continue;
       if (const std::string* first =
               earlier_run_with("slot " + std::to_string(*digest.slot), digest))
         out.push_back({"slot-of-earlier-run", {{"slot", *digest.slot}, {"run", *first}}});
