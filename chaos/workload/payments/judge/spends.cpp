@@ -2,7 +2,7 @@
 // payment_facts.h.
 //
 // On Bitcoin the node says whose coins they are. On a listed chain the accounts show it: the wallet
-// is the named one, or else whoever has paid an order.
+// is the named one, or else each account that has paid an order.
 #include <algorithm>
 #include <set>
 #include <string_view>
