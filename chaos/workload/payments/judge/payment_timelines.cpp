@@ -1,6 +1,5 @@
 // Stories of wrong payments: see violation_timeline.h. Judges nothing: what is wrong was found by
-// the blocks (order_claims.cpp), and who did what when stands in the
-// other records.
+// the blocks (order_claims.cpp), and who did what when stands in the other records.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -147,6 +146,14 @@ class TimelineBuilder {
                         "chain",
                         "pays " + payments_.chain.in_words(one.transfer().amount) + " in " +
                             one.tx->txid + ":" + std::to_string(one.index) + ", block " +
+                            std::to_string(one.tx->height),
+                        judge::text_of(judge::RecordRef{kBlocksRecord.path, one.tx->line})});
+    }
+    for (const Arrival& one : finding_.facts.other_assets) {
+      steps_.push_back({{},
+                        "chain",
+                        "transfers " + one.transfer().amount.text() + " of the asset " +
+                            one.transfer().asset + " in " + one.tx->txid + ", block " +
                             std::to_string(one.tx->height),
                         judge::text_of(judge::RecordRef{kBlocksRecord.path, one.tx->line})});
     }
