@@ -7,6 +7,7 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/attestation/wipe_on_exit.h"
+#include "common/base/base64.h"
 #include "common/base/saved_text.h"
 
 namespace roulette::chaos::inline base {
@@ -36,13 +37,7 @@ std::optional<PublicKey> key_in_pem_block(std::string_view text) {
   if (end == std::string_view::npos) return std::nullopt;
   std::string base64(text.substr(0, end));
   std::erase_if(base64, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
-  const std::string pem =
-      std::string(kPemBegin) + "\n" + base64 + "\n" + std::string(kPemEnd) + "\n";
-  const Result<PublicKey> key = public_key_from_pem(pem);
-  if (!key) return std::nullopt;
-  const Result<std::string> written = public_key_pem(*key);
-  if (!written || *written != pem) return std::nullopt;
-  return *key;
+  return key_in_der(decode_base64(base64).value_or(Bytes{}));
 }
 
 bool has_other_fingerprint(std::string text, const PublicKey& key) {
