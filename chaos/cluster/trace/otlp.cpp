@@ -14,10 +14,10 @@
 #include "chaos/record/event_lines.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/base/strings.h"
-#include "common/base/whole_number.h"
 #include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
+#include "common/runtime/http_url.h"
 
 namespace roulette::chaos::cluster::otlp {
 namespace {
@@ -302,16 +302,11 @@ json export_request(const Records& records,
 Result<Collector> parse_collector(const std::string& url) {
   const Error wrong{ErrorKind::Usage,
                     "--otlp must be http://127.0.0.1:PORT/PATH (a collector on this machine)"};
-  const std::string scheme = "http://";
-  if (!url.starts_with(scheme + "127.")) return wrong;
-  const auto colon = url.find(':', scheme.size());
-  const auto slash = url.find('/', scheme.size());
-  if (colon == std::string::npos || slash == std::string::npos || slash < colon) return wrong;
-  const auto port = read_whole_number<std::uint16_t>(url.substr(colon + 1, slash - colon - 1), 1);
-  if (!port) return wrong;
-  const std::string host = url.substr(scheme.size(), colon - scheme.size());
-  if (in_addr numeric{}; ::inet_pton(AF_INET, host.c_str(), &numeric) != 1) return wrong;
-  return Collector{host, url.substr(slash), *port};
+  const std::size_t path = url.find('/', std::string_view("http://").size());
+  const auto server = runtime::parse_http_url(url.substr(0, path));
+  if (!url.starts_with("http://127.") || path == std::string::npos || !server) return wrong;
+  if (in_addr numeric{}; ::inet_pton(AF_INET, server->host.c_str(), &numeric) != 1) return wrong;
+  return Collector{server->host, url.substr(path), server->port};
 }
 
 Status send_traces(const Collector& collector, const Traces& traces) {
