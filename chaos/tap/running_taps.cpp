@@ -10,8 +10,8 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/start_apart.h"
 #include "chaos/tap/tap.h"
@@ -120,7 +120,7 @@ Result<bool> ensure_tap(const std::string& program, const std::string& listen,
   const Result<pid_t> pid = start_apart({program, "tap", "serve", listen, to}, log, Lineage::None,
                                         ends_with_us ? SIGTERM : 0);
   if (!pid) return pid.error();
-  for (int i = 0; i < kTries && ::waitpid(*pid, nullptr, WNOHANG) != *pid; ++i) {
+  for (int i = 0; i < kTries && !try_reap(*pid); ++i) {
     if (status_of(*control)) return true;
     ::poll(nullptr, 0, kPauseMs);
   }

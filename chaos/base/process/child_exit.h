@@ -20,4 +20,21 @@ inline void kill_and_reap(pid_t child) {
   wait_for_exit(child);
 }
 
+// Neither blocks, and both reap a child that has exited. Both are false if there is no such child.
+inline bool try_reap(pid_t child, int* status = nullptr) {
+  return ::waitpid(child, status, WNOHANG) == child;
+}
+inline bool still_runs(pid_t child, int* status = nullptr) {
+  return ::waitpid(child, status, WNOHANG) == 0;
+}
+
+// Kills the child and its process group, and returns whether the child died of that. Does not wait
+// for a child that takes no signal from us because it has become another user, as under sudo.
+inline bool kill_with_group(pid_t child) {
+  ::kill(-child, SIGKILL);
+  int status = 0;
+  const bool reaped = ::waitpid(child, &status, ::kill(child, SIGKILL) == 0 ? 0 : WNOHANG) == child;
+  return reaped && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+}
+
 }  // namespace roulette::chaos::inline base

@@ -136,7 +136,7 @@ ContainedProcess::~ContainedProcess() {
 }
 
 std::vector<std::string> ContainedProcess::look() {
-  if (!has_ended() && ::waitpid(pid_, nullptr, WNOHANG) != 0) pid_ = -1;
+  if (!has_ended() && !still_runs(pid_)) pid_ = -1;
   read_pipe(report_pipe_, reports_);
   read_pipe(output_pipe_, output_);
   std::vector<std::string> lines;

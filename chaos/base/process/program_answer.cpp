@@ -37,7 +37,7 @@ std::string await_exit(pid_t pid, int from, Duration limit, std::string& out, in
   const std::int64_t until_us = runtime::monotonic_us() + limit.us;
   std::array<char, 4096> buffer{};
   for (bool exited = false;;) {
-    exited = exited || ::waitpid(pid, &status, WNOHANG) == pid;
+    exited = exited || try_reap(pid, &status);
     pollfd ready{from, POLLIN, 0};
     const bool readable = ::poll(&ready, 1, exited ? 0 : kLookForExitMs) == 1;
     const ssize_t got = readable ? ::read(from, buffer.data(), buffer.size()) : -1;
@@ -53,7 +53,7 @@ std::string await_exit(pid_t pid, int from, Duration limit, std::string& out, in
 
 // A child that has not been reaped keeps its pid. False: it still runs.
 bool kill_child(pid_t pid) {
-  if (::waitpid(pid, nullptr, WNOHANG) != 0) return true;
+  if (!still_runs(pid)) return true;
   Result<HeldProcess> root = HeldProcess::hold_unread(pid);
   if (!root || !signal_tree(std::move(root).value(), SIGKILL)) ::kill(pid, SIGKILL);
   std::string unread;

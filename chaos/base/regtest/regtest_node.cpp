@@ -2,7 +2,6 @@
 #include "chaos/base/regtest/regtest_node.h"
 
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -12,6 +11,7 @@
 #include <openssl/hmac.h>
 
 #include "chaos/base/http/filled_request.h"
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
@@ -73,14 +73,13 @@ Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process,
                const std::string& wallet) {
   runtime::EventLoop loop;
   Node node(loop, "127.0.0.1", port, cookie.string());
-  const auto ended = [process] { return ::waitpid(process, nullptr, WNOHANG) == process; };
   const auto pause = [&loop] {
     [[maybe_unused]] const bool early = loop.run_until([] { return false; }, kLook);
   };
   Instant deadline = loop.now() + kStartLimit;
   Result<json> answer = node.wait("getblockcount", json::array(), kAnswerLimit);
   while (!answer && loop.now() < deadline) {
-    if (ended())
+    if (try_reap(process))
       return Error{ErrorKind::Preflight, "bitcoind exited; see its output above, or its debug.log"};
     pause();
     answer = node.wait("getblockcount", json::array(), kAnswerLimit);
@@ -90,7 +89,7 @@ Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process,
   if (const auto stops = node.wait("stop", json::array(), kAnswerLimit); !stops)
     return stops.error();
   for (deadline = loop.now() + kStartLimit; loop.now() < deadline; pause()) {
-    if (ended()) return {};
+    if (try_reap(process)) return {};
   }
   return Error{ErrorKind::Preflight, "bitcoind (pid " + std::to_string(process) +
                                          ") did not exit after `stop`: kill it and run this again"};
@@ -110,7 +109,7 @@ Status fund_first(const std::vector<std::string>& bitcoind, const fs::path& fold
   const pid_t child = spawned->pid;
   const Status funded = fund_at(port->front(), folder / "regtest/.cookie", child, wallet);
   // Not if it was reaped: its pid may be another process's.
-  if (!funded && ::waitpid(child, nullptr, WNOHANG) == 0) ::kill(child, SIGTERM);
+  if (!funded && still_runs(child)) ::kill(child, SIGTERM);
   return funded;
 }
 

@@ -5,10 +5,10 @@
 #include <ctime>
 #include <iostream>
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/exit_code.h"
@@ -285,7 +285,7 @@ class Canary {
                               .death_signal = SIGTERM});
     if (!child) return child.error().with_context(name);
     int status = -1;
-    for (; ::waitpid(child->pid, &status, WNOHANG) == 0; wait())
+    for (; still_runs(child->pid, &status); wait())
       if (meanwhile) meanwhile(child->pid);
     if (status == 0) return {};
     return Error{ErrorKind::Preflight, name + " " + exit_in_words(status)};

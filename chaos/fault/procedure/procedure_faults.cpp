@@ -125,13 +125,7 @@ class ProcedureRun final : public std::enable_shared_from_this<ProcedureRun> {
 
   // With its process group. Returns whether it died of that.
   [[nodiscard]] bool kill_program() {
-    if (pid_ < 0) return false;
-    const pid_t pid = std::exchange(pid_, -1);
-    ::kill(-pid, SIGKILL);
-    int status = 0;
-    // One that has become another user, as under sudo, takes no signal from us.
-    const bool reaped = ::waitpid(pid, &status, ::kill(pid, SIGKILL) == 0 ? 0 : WNOHANG) == pid;
-    return reaped && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+    return pid_ >= 0 && kill_with_group(std::exchange(pid_, -1));
   }
 
   void end_step(const char* result, const std::string& ending = "") {

@@ -16,7 +16,6 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
 
 #include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
@@ -271,7 +270,7 @@ Launched::~Launched() {
   while (runtime::monotonic_us() < until_us) {
     if (await(POLLIN, milliseconds(20)) && ::read(socket_.get(), unread.data(), unread.size()) > 0)
       continue;
-    if (::waitpid(pid_, nullptr, WNOHANG) != 0) return;
+    if (!still_runs(pid_)) return;
     ::poll(nullptr, 0, 10);
   }
   ::kill(-pid_, SIGKILL);  // not reaped, so the group is still its own; it has the ProxyCommand

@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
 #include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
@@ -34,7 +33,7 @@ Status run_compose(SpawnRequest request, Duration limit, const std::function<voi
   const std::int64_t began_us = runtime::monotonic_us();
   std::int64_t called_us = began_us;
   int status = -1;
-  while (::waitpid(child->pid, &status, WNOHANG) == 0) {
+  while (still_runs(child->pid, &status)) {
     if (runtime::monotonic_us() - began_us > limit.us) {
       ::kill(-child->pid, SIGKILL);  // not reaped, so the group is still its own
       wait_for_exit(child->pid);

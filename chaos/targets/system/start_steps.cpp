@@ -4,9 +4,8 @@
 #include <csignal>
 #include <filesystem>
 
-#include <sys/wait.h>
-
 #include "chaos/base/http/filled_request.h"
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
@@ -68,7 +67,7 @@ void StartSteps::launch(Instant now) {
 
 void StartSteps::collect(Instant now) {
   int status = 0;
-  if (::waitpid(pid_, &status, WNOHANG) != pid_) {
+  if (!try_reap(pid_, &status)) {
     if (now < deadline_) return;
     kill_command();
     return fail("did not end within its timeout_ms", now);
@@ -88,10 +87,7 @@ void StartSteps::fail(const std::string& why, Instant now) {
 }
 
 void StartSteps::kill_command() {
-  if (pid_ < 0) return;
-  ::kill(-pid_, SIGKILL);
-  // One that has become another user, as under sudo, takes no signal from us.
-  ::waitpid(pid_, nullptr, ::kill(pid_, SIGKILL) == 0 ? 0 : WNOHANG);
+  if (pid_ >= 0) kill_with_group(pid_);
   pid_ = -1;
 }
 

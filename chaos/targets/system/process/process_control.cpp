@@ -9,8 +9,8 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
+#include "chaos/base/process/child_exit.h"
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
@@ -239,7 +239,7 @@ void ProcessControl::reap() {
   // A pid that is reaped can be another process's at once.
   std::erase_if(children_, [this](pid_t pid) {
     int status = 0;
-    const bool reaped = ::waitpid(pid, &status, WNOHANG) == pid;
+    const bool reaped = try_reap(pid, &status);
     if (reaped && pid == latest_) {
       exited_ = status;
       exited_us_ = runtime::monotonic_us();
