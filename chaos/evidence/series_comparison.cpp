@@ -14,12 +14,7 @@ std::string SeriesComparison::take(const std::string& run, const Derived& derive
   const auto make = experiment::registry().at<judge::RunJudge>(key).series;
   if (make == nullptr) return "";
   if (!checks_.contains(key)) checks_.emplace(key, make());
-  std::vector<judge::Finding> found = checks_.at(key)(run, records);
-  // Before 0.3.0, each run began again at `first_slot`, with a signer that the user had reset.
-  constexpr judge::RulesVersion kRulesOfContinuedSlots = 4;
-  if (derived.verdict.stated_rules() < kRulesOfContinuedSlots &&
-      records.folder_version < judge::FolderVersion::WithNodeFacts)
-    std::erase_if(found, [](const judge::Finding& one) { return one.arguments.contains("slot"); });
+  const std::vector<judge::Finding> found = checks_.at(key)(run, records);
   if (found.empty() || derived.verdict.verdict == judge::VerdictKind::Fail) return "";
   return run + " and the runs before it show " + counted(found.size(), "violation") + ": " +
          judge::text_of(found.front());

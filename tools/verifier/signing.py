@@ -99,8 +99,6 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
     signer, valid = Signer(archive, terms), 0
     asked: Table[str, Tuple[bytes, Optional[int]]] = Table()  # the digest and the slot of each key
     uses: Table[Tuple[object, bytes], str] = Table()  # where a nonce or slot signed a digest
-    # Before rules 4 and their journal, each run of a series began again at `first_slot`.
-    continues_slots = max(report.rules, archive.json("journal.json")["version"]) >= 4
     for line in history(archive):
         if line["type"] == "key":
             asked[line["key"]] = (digest_of_preimage(line), line.get("slot"))
@@ -116,7 +114,7 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
             valid += 1
             for claim, what in signer.reuses(line, digest, slot, signed):
                 yield claim, "%s: %s: %s" % (claim, where, what)
-            for used in signer.nonces_of(line) + [slot] * (continues_slots and slot is not None):
+            for used in signer.nonces_of(line) + ([] if slot is None else [slot]):
                 uses[used, digest] = where
     report.signed = ((where, (terms["public_key"], used), digest)
                      for (used, digest), where in uses.items())
