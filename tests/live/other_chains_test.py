@@ -155,6 +155,11 @@ class Runs(Case):
                            if line.get("address") == first["transfers"][0]["to"])
             balance["after"] = str(2 * int(balance["after"]))
 
+        def pay_other_asset(lines):
+            transfer = transactions_in(lines)[0]["transfers"][0]
+            transfer["asset"] = TOKEN
+            next(line for line in lines if line.get("address") == transfer["to"])["after"] = "0"
+
         def pay_stranger(lines):
             transactions_in(lines)[-1]["transfers"].append(
                 {"from": WALLET, "to": PAYEE, "amount": "1", "asset": TOKEN})
@@ -164,6 +169,7 @@ class Runs(Case):
 
         for number, (change, by_python) in enumerate([
                 (pay_again, "paid-twice"), (reuse_nonce, "nonce-reused"), (pay_stranger, ""),
+                (pay_other_asset, "other-asset"),
                 (lambda lines: transactions_in(lines)[0].update(fee="9" * 30), ""),
                 (lambda lines: transactions_in(lines)[0].update(txid="0" * 64), ""),
                 (lambda lines: line_of(lines, "driver")["files"][0].pop("sha256"), ""),

@@ -25,6 +25,7 @@ class Order(NamedTuple):
     amount: int
     received: int = 0  # the sum of the transfers to its address
     payments: int = 0  # the same, with a transfer in a wrong unit counted as one payment
+    has_other_asset: bool = False
 
 
 class Payouts:
@@ -116,6 +117,8 @@ class Payouts:
                 script, amount = self.script_of(one["to"]), big_amount(one, "amount")
                 if not one.get("asset"):
                     self.take_transfer(tx["txid"], script, amount)
+                elif amount and script in self.orders:
+                    self.orders[script] = self.orders[script]._replace(has_other_asset=True)
         return text(block, "parent"), text(block, "hash")
 
     def take_transfer(self, txid: str, script: bytes, amount: int) -> None:
@@ -162,7 +165,7 @@ class Payouts:
         return RunPayments(self.start, self.tip, orders, payees)
 
 
-def paid_once_and_in_full(run: Payouts) -> Iterator[Violation]:
+def paid_once_and_in_full(run: Payouts, says_pass: bool) -> Iterator[Violation]:
     for order in run.orders.values():
         least = order.amount - run.fee
         if least <= run.fee:
@@ -171,6 +174,10 @@ def paid_once_and_in_full(run: Payouts) -> Iterator[Violation]:
             yield "no-duplicate-payment", "paid-twice: " + order.key
         elif order.received and not least <= order.received <= order.amount:
             yield "exact-amounts", "other-amount: " + order.key
+        # It may be gas for a payment that is not due yet, but a pass leaves no order open.
+        if says_pass and order.has_other_asset and not order.received and \
+                run.refused.get(order.key) is False and order.key not in run.failed:
+            yield "exact-amounts", "other-asset: " + order.key
         if order.received and run.refused.get(order.key):
             yield "answers-match-payments", "refused-and-paid: " + order.key
         if order.received and order.key in run.failed:
@@ -179,7 +186,7 @@ def paid_once_and_in_full(run: Payouts) -> Iterator[Violation]:
 
 def payout_violations(archive: Archive, terms: Record, report: Report) -> Iterator[Violation]:
     run = Payouts(archive, terms)
-    yield from paid_once_and_in_full(run)
+    yield from paid_once_and_in_full(run, archive.json("verdict.json")["verdict"] == "pass")
     if run.earlier.orders:
         for what in run.earlier.take_run("", run.for_series()._replace(orders=[])):
             yield "earlier-orders-settled", "earlier-orders-settled: " + what
