@@ -110,7 +110,8 @@ class Stutter(StoreCase):
                           "Repeatedly pause store (stutter for_ms=500 pauses=3)"), printed)
         bundle = self.bundle(out)
         self.call(0, TOY, "verify", *bundle)
-        self.check_refused_by_others(bundle)
+        # Python stops at the first run, which has the workload and no fault.
+        self.check_refused_by_others(bundle, unknown_to_python="workload `store`")
 
     def test_parameters(self):
         dry_run = (TOY, "run", "store.yaml", "--dry-run", "--runs", self.runs)

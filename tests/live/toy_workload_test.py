@@ -58,12 +58,11 @@ class StoreCase(unittest.TestCase):
                       self.call(0, TOY, "verify", *bundle))
         self.check_refused_by_others(bundle)
 
-    def check_refused_by_others(self, bundle):
-        """Python stops at an exploration's first run, which has the workload and no fault."""
+    def check_refused_by_others(self, bundle, unknown_to_python=None):
         for verifier, unknown in (((TOOL, "verify"), self.unknown_to_others),
-                                  (PYTHON_VERIFIER, self.unknown_to_others + "|workload `store`")):
+                                  (PYTHON_VERIFIER, unknown_to_python or self.unknown_to_others)):
             self.assertRegex(self.call(2, *verifier, *bundle),
-                             f"not verified: .* does not have the ({unknown})")
+                             "not verified: .* does not have the " + unknown)
 
     def report_page(self, run):
         """The page without its data and scripts."""
