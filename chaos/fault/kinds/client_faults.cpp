@@ -88,16 +88,21 @@ class RepeatedRequests final : public ClientFault {
 };
 
 constexpr judge::Wording kClientWording[] = {
-    {"client-sent-nothing", "the client sent no request for it"},
+    {"client-sent-nothing", "the client sent no request for it",
+     "Inject the fault earlier in the load, or use a longer load (`duration_s`, --duration)."},
     {"copies-not-answered",
      "the history has no two overlapping copies of a request that were both answered, and of "
-     "which one was accepted"},
+     "which one was accepted",
+     "Inject the fault while the service is up and accepts requests."},
     {"copies-too-few",
      "the service's backlog left no room for a third operation, which is the first to race on "
-     "open connections"},
+     "open connections",
+     "Inject the fault earlier in the load, or use a lower `rate_per_s`, so that the service has "
+     "no backlog."},
     {"late-retry-not-answered",
      "the history has no retry that was sent `for_ms` after its acceptance and answered by the "
-     "service"}};
+     "service",
+     "Use a smaller `for_ms` or a longer load, and keep the service up when the retry is due."}};
 
 std::optional<explore::CellDraft> duplicate_cell(const explore::PlanContext& /*context*/,
                                                  const explore::Situation& at) {

@@ -52,7 +52,9 @@ class ErrorFault final : public HeldMessageFault {
 };
 
 constexpr judge::Wording kErrorWording[] = {
-    {"error-not-sent", "its tap did not answer the message with an error"}};
+    {"error-not-sent", "its tap did not answer the message with an error",
+     "Trigger the fault at a request that passes through the tap, and check that its sender waits "
+     "for the answer."}};
 
 std::optional<explore::CellDraft> draft_if(bool wanted, const explore::Situation& at) {
   // The run's own client is not under test.

@@ -33,7 +33,8 @@ class Kill final : public FaultKind {
 };
 
 constexpr judge::Wording kKillWording[] = {
-    {"not-killed", "the process was not seen to die of signal 9"}};
+    {"not-killed", "the process was not seen to die of signal 9",
+     "Check in the target's log whether it had already exited, and that the run may signal it."}};
 
 std::optional<explore::CellDraft> kill_cell(const explore::PlanContext& context,
                                             const explore::Situation& at) {

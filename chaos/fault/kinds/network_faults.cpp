@@ -113,10 +113,12 @@ class NetworkFaultKind final : public FaultKind {
 };
 
 constexpr judge::Wording kNetworkWording[] = {
-    {"network-fault-failed", "{doubt}"},
+    {"network-fault-failed", "{doubt}",
+     "Correct what this error names on the target's host, and run the experiment again."},
     {"no-traffic-affected",
      "no traffic of the system was seen to meet it: check that the system uses this connection, "
-     "or raise for_ms"}};
+     "or raise for_ms",
+     "Check that the system uses this connection during the load, or raise `for_ms`."}};
 
 struct NetworkFaultWords {
   const char *name, *summary, *verb, *noun, *in_timeline;

@@ -103,7 +103,8 @@ class Overtake final : public RequestingFault {
 constexpr judge::Wording kOvertakeWording[] = {
     {"no-later-operation",
      "no later operation was sent in time while the message was held: inject it before the load "
-     "ends, or raise for_ms"}};
+     "ends, or raise for_ms",
+     "Inject the fault earlier in the load, or raise `for_ms` or `rate_per_s`."}};
 
 // Before a call, the later operation can take what the first has chosen, such as a coin. After the
 // irreversible one, it finds that the first has not recorded that yet.

@@ -136,9 +136,15 @@ class Pause final : public FaultKind {
 };
 
 constexpr judge::Wording kPauseWording[] = {
-    {"victim-not-paused", "its target did not pause and resume"},
-    {"not-stopped", "the process was not seen to pause"},
-    {"not-continued", "the process was not seen to resume"},
+    {"victim-not-paused", "its target did not pause and resume",
+     "Check in the target's log whether it exited or was restarted during the pause, for example "
+     "by a health check."},
+    {"not-stopped", "the process was not seen to pause",
+     "Check in the target's log whether it exited or was restarted during the pause, for example "
+     "by a health check."},
+    {"not-continued", "the process was not seen to resume",
+     "Check in the target's log whether it exited or was restarted during the pause, for example "
+     "by a health check."},
     {"takeover-not-shown", "its record shows neither a takeover nor that the pause met its limit"}};
 
 // Nothing where the pause must have its full length: after the effect, no takeover can be seen,

@@ -70,9 +70,15 @@ class LosePower final : public FaultKind {
 };
 
 constexpr judge::Wording kPowerLossWording[] = {
-    {"power-loss-undescribed", "its record does not say which data was dropped"},
-    {"power-loss-in-doubt", "{doubt}"},
-    {"power-loss-unwatched", "no write or sync of its target was observed"}};
+    {"power-loss-undescribed", "its record does not say which data was dropped",
+     "The fault's line in `faults.ndjson` is incomplete. Restore the original run folder, or run "
+     "the experiment again."},
+    {"power-loss-in-doubt", "{doubt}",
+     "The tool could not tell which data was on disk. Remove the cause that is named, or test this "
+     "part with `signal: SIGKILL`."},
+    {"power-loss-unwatched", "no write or sync of its target was observed",
+     "Check that the target writes its data during the load, in the folders that the power loss "
+     "covers."}};
 
 bool syncs_when_idle(const explore::Observation& observation, const std::string& part) {
   return std::ranges::any_of(observation.background, [&part](const explore::Step& step) {

@@ -51,7 +51,8 @@ class Terminate final : public FaultKind {
 
 constexpr judge::Wording kTerminateWording[] = {
     {"no-shutdown-started", "the process logged no shutdown_started event"},
-    {"no-clean-exit", "the process was not seen to exit with 0"}};
+    {"no-clean-exit", "the process was not seen to exit with 0",
+     "Read the process's log for why it did not exit with 0 after SIGTERM."}};
 
 // Every deployment sends it. A handler that cancels its work does harm where a result is due.
 std::optional<explore::CellDraft> terminate_cell(const explore::PlanContext& /*context*/,

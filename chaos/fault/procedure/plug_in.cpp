@@ -11,8 +11,11 @@ namespace roulette::chaos::fault::procedure {
 namespace {
 
 constexpr judge::Wording kProcedureWording[] = {
-    {"procedure-steps-malformed", "its record has no complete list of the programs that were run"},
-    {"procedure-not-interrupted", "no program of the procedure was seen to be killed"},
+    {"procedure-steps-malformed", "its record has no complete list of the programs that were run",
+     "The fault's line in `faults.ndjson` is incomplete. Restore the original run folder, or run "
+     "the experiment again."},
+    {"procedure-not-interrupted", "no program of the procedure was seen to be killed",
+     "Interrupt the procedure earlier, while one of its programs still runs."},
     {"procedure-hangs",
      "the `{step}` of {name} did not end within {timeout_ms} ms, although no other fault lasted[; "
      "it wrote: {output}]",
@@ -34,7 +37,9 @@ constexpr judge::Wording kProcedureWording[] = {
      "After the first upgrade, add `probe: member-rejoins` for that member."},
     {"nothing-after-upgrade", "no operation that was sent after the upgrade of {parts} succeeded",
      "Let the load go on for longer after the upgrade."},
-    {"image-not-changed", "no container was seen to run another image, or one still ran the same"},
+    {"image-not-changed", "no container was seen to run another image, or one still ran the same",
+     "Name an image that differs from the running one, and check that the procedure replaces every "
+     "container of its target."},
     {"builds-met", "{parts} ran build {new_build} in place of {old_build}[, beside {beside}]"}};
 
 bool has_procedures(const experiment::SystemPlan& system) {

@@ -113,9 +113,14 @@ class ChainFaultKind final : public fault::FaultKind {
 };
 
 constexpr judge::Wording kChainWording[] = {
-    {"chain-fault-failed", "{doubt}"},
-    {"chain-no-payment", "it affected no payment of this run"},
-    {"chain-not-changed", "the node's answers do not show its effect on the payments"}};
+    {"chain-fault-failed", "{doubt}",
+     "Read the node's log for this error, and check that the node allows the calls that the fault "
+     "needs."},
+    {"chain-no-payment", "it affected no payment of this run",
+     "Inject the fault while payments are in flight, or use a higher `rate_per_s`."},
+    {"chain-not-changed", "the node's answers do not show its effect on the payments",
+     "Check that nothing but the run mines on the node, and that the service pays through that "
+     "node."}};
 
 struct ChainFaultWords {
   const char *name, *summary, *proof, *verb, *noun, *in_timeline;

@@ -74,7 +74,9 @@ class Overdraw final : public fault::RequestingFault {
 };
 
 constexpr judge::Wording kOverdrawWording[] = {
-    {"overdraft-cut-short", "it ended before its third customer"},
+    {"overdraft-cut-short", "it ended before its third customer",
+     "Inject the fault earlier in the load, or use a lower `rate_per_s`, so that the service has "
+     "no backlog."},
     {"overdraft-not-answered",
      "the history has no two overlapping orders of one customer of which one was accepted, and the "
      "other accepted or refused",

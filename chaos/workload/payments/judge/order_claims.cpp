@@ -182,7 +182,9 @@ constexpr judge::Wording kAnswerWording[] = {
      "Complete `accepted` and `refused`, and add `status` if the file has none. If the service "
      "never stored the order, make the request repeatable."},
     {"paid-orders-forgotten",
-     "`status` no longer knew {count#order} that it had reported as paid, such as {order}"},
+     "`status` no longer knew {count#order} that it had reported as paid, such as {order}",
+     "Store an order's state before you report it as paid, and keep it for as long as a client may "
+     "retry."},
 };
 
 // ---- exact-amounts ----
@@ -298,7 +300,8 @@ constexpr judge::Wording kTimeWording[] = {
      "Run the experiment again on a less busy machine, or set a longer payment.paid_within_s."},
     {"no-deadline", "the time that a payment took was not checked",
      "Set a deadline for payments in the experiment file: `payment: {paid_within_s: 30}`."},
-    {"times-not-recorded", "these records do not say when each order was paid"},
+    {"times-not-recorded", "these records do not say when each order was paid",
+     "An earlier release made these records. Run the experiment again."},
 };
 
 // ---- from the rules to invariants ----

@@ -102,7 +102,8 @@ std::span<const judge::Wording> system_wording() {
        "a part works",
        "Give the part `ready: {http: URL}` or `ready: {command: [...]}`."},
       {"sender-not-recorded",
-       "these records do not say which part sent the message that triggered a fault"},
+       "these records do not say which part sent the message that triggered a fault",
+       "An earlier release made these records. Run the experiment again."},
   };
   return kTable;
 }

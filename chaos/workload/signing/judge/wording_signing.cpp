@@ -315,21 +315,27 @@ std::span<const judge::Wording> signing_wording() {
       {"nonces-not-observable",
        "not observable[ in {protocol}]: a member's nonce reuse does not show in the signatures. "
        "Use a driver that reports `commitments`, or set `protocol` if the group is not FROST or "
-       "MuSig2"},
+       "MuSig2",
+       "Use a driver that reports each member's `commitments`. If the group is not FROST or "
+       "MuSig2, set `protocol`."},
       {"never-below-threshold",
        "the signer was never asked while too few members were running; add the fault "
-       "`probe: threshold-enforced`"},
+       "`probe: threshold-enforced`",
+       "Add the fault `probe: threshold-enforced`."},
       {"rejoin-not-probed",
        "no restarted member was needed for a signature; kill one, and then add the fault "
-       "`probe: member-rejoins`"},
+       "`probe: member-rejoins`",
+       "After the fault that restarts a member, add the fault `probe: member-rejoins`."},
       {"slots-not-contested",
        "no conflicting requests were sent; use the `slot` placeholder and set "
-       "`conflicting_slots: true`"},
+       "`conflicting_slots: true`",
+       "Use the `slot` placeholder in the request, and set `conflicting_slots: true`."},
 
       // ---- waivers and notes
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
-       "not be seen"},
+       "not be seen",
+       "Use a driver that reports each member's `commitments`."},
       {"messages-from-driver",
        "a driver built the signed messages (hash: {hash}); the judge verified them, but cannot "
        "check the driver's refusals or that it returned every signature"},
@@ -338,31 +344,40 @@ std::span<const judge::Wording> signing_wording() {
        "against the signatures"},
       {"threshold-watched",
        "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
-       "fallback would not be seen"},
+       "fallback would not be seen",
+       "Make the probe last longer than the signer's slowest timeout or fallback."},
       {"threshold-members-untested",
        "not shown to refuse below the threshold: {members}. Add `each_member: true` to the probe, "
-       "and list each member's own address under `urls`"},
+       "and list each member's own address under `urls`",
+       "Add `each_member: true` to the probe, and list each member's own address under `urls`."},
       {"threshold-peers-never-dead",
        "not shown to refuse when their peers are dead: {members}. That needs a probe with `signal: "
-       "SIGKILL`, and members that the run starts itself"},
+       "SIGKILL`, and members that the run starts itself",
+       "Add `probe: threshold-enforced` with `signal: SIGKILL`, and let the run start the "
+       "members."},
       {"threshold-peers-never-silent",
        "not shown to refuse when their peers are silent and time out: {members}. That needs a "
-       "probe with `signal: SIGSTOP`"},
+       "probe with `signal: SIGSTOP`",
+       "Add `probe: threshold-enforced` with `signal: SIGSTOP`."},
       {"failover-not-shown",
        "failover was not shown, because nothing was signed without: {members}. Kill each, and "
-       "keep it down for longer than `outage_ms`"},
+       "keep it down for longer than `outage_ms`",
+       "Kill each of these members, and keep it down for longer than `outage_ms`."},
       {"slot-memory-shared",
        "one member that remembers a slot can refuse it for the group. To test each member's "
-       "storage, let all of them lose power at once"},
+       "storage, let all of them lose power at once",
+       "Add a power loss of all members at once."},
       {"rejoin-not-shown",
        "{members} returned at least once without being shown to sign again; readiness does not "
-       "prove that"},
+       "prove that",
+       "After the fault that restarts a member, add the fault `probe: member-rejoins`."},
       {"outage-excused",
        "the longest outage lasted {outage_ms} ms, with {parts} down; time without a quorum, or "
        "without a part that is not a member, does not count against `outage_ms`"},
       {"quorum-lost-for-good",
        "the faults left too few members for the rest of the run, so no recovery from that was "
-       "tested"},
+       "tested",
+       "Let enough members restart to reach the threshold before the load ends."},
       {"return-not-watched",
        "no digest was requested and signed after {part} returned from fault {fault}",
        judge::kMoreLoad},
@@ -372,12 +387,14 @@ std::span<const judge::Wording> signing_wording() {
        "The signer or the machine cannot keep up with the load: lower `rate_per_s`."},
       {"load-too-sparse",
        "nothing was requested for up to {idle_ms} ms, so an outage longer than the objective could "
-       "have gone unseen"},
+       "have gone unseen",
+       "Use a higher `rate_per_s`, so that requests are closer together than the objective."},
       {"signature-forms",
        "signatures with a low s: {low}, with a high s: {high}; with a right recovery id: {right}, "
        "with a wrong one: {wrong}, without one: {without}"},
       {"signature-form-unstated",
-       "the file does not say whether its chain needs a low s or a recovery id"},
+       "the file does not say whether its chain needs a low s or a recovery id",
+       "State under `signing` which form of signature the chain accepts."},
       {"endpoint-outcomes",
        "{endpoint} failed {failed} of {of}, and before {failed_before} of {of_before}"},
   };
