@@ -394,7 +394,7 @@ std::span<const judge::Wording> signing_wording() {
        "with a wrong one: {wrong}, without one: {without}"},
       {"signature-form-unstated",
        "the file does not say whether its chain needs a low s or a recovery id",
-       "State under `signing` which form of signature the chain accepts."},
+       "Set `signing.form` to what the chain accepts, such as `low_s: true` for Bitcoin."},
       {"endpoint-outcomes",
        "{endpoint} failed {failed} of {of}, and before {failed_before} of {of_before}"},
   };
