@@ -51,7 +51,7 @@ const std::vector<Behaviour>& behaviours() {
        {PaymentStatus::Open, PaymentStatus::Failed},
        {}},
       {"a batch that pays twice", {{1, 1}}, {Accepted}, {PaymentStatus::Paid}, {"paid-twice"}},
-      {"one output for two requests", {{2}}, {Unanswered, Accepted}, {}, {"paid-twice"}},
+      {"one output for two requests", {{2}}, {Unanswered, Accepted}, {}, {"other-amount"}},
       {"broadcasts before it records", {{1}, {1}}, {Unanswered, Accepted}, {}, {"paid-twice"}},
       {"a fee bumped with other coins",
        {{1}, {1}},

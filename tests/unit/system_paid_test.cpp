@@ -104,11 +104,11 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   CHECK(has_finding(finding.causes, {"output", {{"height", 102}}}));
 }
 
-TEST_CASE("one transaction, even one output, can pay twice") {
+TEST_CASE("one transaction can pay twice, but one output is another amount") {
   Case batch;
   batch.blocks.mine({batch.blocks.pay({batch.order, batch.order})});
   CHECK(batch.found() == "paid-twice");
-  CHECK(Case().pay(2 * kAmount).found() == "paid-twice");
+  for (const int times : {2, 9, 10}) CHECK(Case().pay(times * kAmount).found() == "other-amount");
 }
 
 TEST_CASE("one payment with the wrong decimals is another amount, and two are still two") {

@@ -57,16 +57,9 @@ class WhoWasPaid(Forgeries):
         self.found(self.twice.remade().tar(), "paid-twice: %s, yet verdict.json says" % SECOND)
 
     def test_less_was_asked_than_paid(self):
-        self.key(amount_sat=MONEY // 2)
-        self.refused("paid-twice: " + FIRST)
-        self.key(amount_sat=MONEY - 1)
-        self.refused("other-amount: " + FIRST)
-
-    def test_one_transfer_in_a_wrong_unit_is_one_payment(self):
-        self.key(amount_sat=MONEY // 10)
-        self.refused("other-amount: " + FIRST)
-        self.key(amount_sat=MONEY // 10 + 1)
-        self.refused("paid-twice: " + FIRST)
+        for asked in (MONEY - 1, MONEY // 2, MONEY // 10):
+            self.key(amount_sat=asked)
+            self.refused("other-amount: " + FIRST)
 
     def test_more_was_asked_than_paid(self):
         self.key(amount_sat=MONEY + 1)

@@ -17,14 +17,13 @@ from .scratch import Table
 from .transaction_nonces import input_signatures
 
 PAYMENTS_RECORD = "state/payments.ndjson"  # from journal.json version 4 on
-WRONG_UNIT_FACTOR = 10  # a transfer of so many times its order is one payment in a wrong unit
 
 
 class Order(NamedTuple):
     key: str
     amount: int
     received: int = 0  # the sum of the transfers to its address
-    payments: int = 0  # the same, with a transfer in a wrong unit counted as one payment
+    payments: int = 0  # the same, with each transfer counted as at most one payment
     has_other_asset: bool = False
 
 
@@ -125,8 +124,7 @@ class Payouts:
         self.payees[txid, script] = self.payees.get((txid, script), 0) + amount
         order = self.orders.get(script)
         if order:
-            least = order.amount - self.fee
-            counted = least if amount >= WRONG_UNIT_FACTOR * least else amount
+            counted = min(amount, order.amount - self.fee)
             self.orders[script] = order._replace(received=order.received + amount,
                                                  payments=order.payments + counted)
 

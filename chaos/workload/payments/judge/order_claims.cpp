@@ -1,7 +1,7 @@
 // Who was paid: the claims about orders, each with the wording of its findings.
 //
-// Invariant: a violation is something that the blocks show. Counted is what reached an address, not
-// transactions: a batch that pays twice and a second transaction are one rule.
+// Invariant: a violation is something that the blocks show. Counted are transfers to an address,
+// not transactions: a batch that pays twice and a second transaction are one rule.
 #include <algorithm>
 #include <utility>
 
@@ -40,15 +40,11 @@ using OrderRule = void (*)(const PaymentFacts&, const OrderFacts&, Claim&);
 
 // ---- no-duplicate-payment ----
 
-// A service may merge an order's repetitions into one transfer. From this multiple on, one transfer
-// is a wrong amount instead, such as one with the wrong decimals.
-constexpr std::int64_t kWrongScale = 10;
-
+// A transfer counts at most once: a larger one is a wrong amount.
 std::int64_t times_paid(const PaymentFacts& facts, const OrderFacts& order) {
   const Amount least = order.order->amount - facts.terms.fee_from_amount;
   Amount sum;
-  for (const Arrival& one : order.payments)
-    sum += one.transfer().amount / least < kWrongScale ? one.transfer().amount : least;
+  for (const Arrival& one : order.payments) sum += std::min(one.transfer().amount, least);
   return (sum / least).small().value_or(INT64_MAX);
 }
 
@@ -220,7 +216,8 @@ constexpr judge::Wording kAmountWording[] = {
      "other-amount: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was paid "
      "[{paid_sat} sat][{paid} {unit}]: "
      "{causes}",
-     "Pay the amount that was ordered. If the fee is taken from it, set "
+     "Pay the amount that was ordered, and never add a retry to it. If the fee is taken from it, "
+     "set "
      "payment.fee_from_amount_sat."},
     {"decimals-differ", "the decimal point is off by {digits#digit}",
      "Convert amounts with the decimals of the asset that is paid. Check that the request's "
