@@ -6,8 +6,10 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/engine/comparison/comparison.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/judge/run_journal.h"
+#include "chaos/workload/payments/judge/payment_clock.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
@@ -57,6 +59,28 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
                                 ? chaos::judge::InvariantStatus::NotExercised
                                 : chaos::judge::InvariantStatus::Pass));
   }
+}
+
+TEST_CASE("a backlog counts in a payout service's recovery, although payments keep arriving") {
+  using namespace chaos::workload::payments;
+  Payments payments;
+  payments.end_us = 100;
+  payments.node.emplace();
+  for (const std::int64_t i : {0, 1, 2}) {
+    const std::string id = std::to_string(i);
+    payments.attempts.push_back({id, AttemptOutcome::Accepted, 10 + i, 11 + i});
+    payments.node->arrivals[id].seen_us = 20 + 10 * i;
+  }
+  CHECK(PaymentOutages(payments).longest_us({10, 15}, PaymentOutages::Holds::Excuse) == 40 - 12);
+}
+
+TEST_CASE("a comparison counts a system's operations that took longer than its limit") {
+  const SystemRun run;
+  const auto late = [&](std::uint32_t limit_ms) {
+    return chaos::engine::run_figures(run.path(), run.judged(), limit_ms).value().late;
+  };
+  CHECK(late(0) == 3);
+  CHECK(late(60'000) == 0);
 }
 
 TEST_CASE("a broadcast that cannot be read leaves a claim open") {

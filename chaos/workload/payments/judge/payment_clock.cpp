@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -54,13 +55,16 @@ std::vector<judge::Interval> outages_of(const Payments& payments) {
 // An order that is not paid waits until the end of its last request.
 PaymentOutages::PaymentOutages(const Payments& payments) : payments_(payments) {
   std::map<std::string, judge::Interval> orders;
+  std::set<std::string> not_declined;  // a service may decline orders by design
   for (const Attempt& attempt : payments.attempts) {
+    if (attempt.outcome != AttemptOutcome::Refused) not_declined.insert(attempt.order);
     judge::Interval& time =
         orders.emplace(attempt.order, judge::Interval{attempt.sent_us, attempt.ended_us})
             .first->second;
     time = {std::min(time.from, attempt.sent_us), std::max(time.to, attempt.ended_us)};
   }
-  std::vector<judge::Interval> waiting, paid, unpaid;
+  std::vector<judge::Wait> waits;
+  std::vector<judge::Interval> paid, unpaid;
   std::vector<std::int64_t> paid_us;
   for (auto& [id, time] : orders) {
     const auto arrival = payments.node->arrivals.find(id);
@@ -71,18 +75,20 @@ PaymentOutages::PaymentOutages(const Payments& payments) : payments_(payments) {
     } else {
       unpaid.push_back(time);
     }
-    waiting.push_back(time);
+    if (not_declined.contains(id))
+      waits.push_back({time.from, time.to, arrival == payments.node->arrivals.end()});
   }
-  stalls_ = judge::stalls_between(waiting, paid_us);
+  std::ranges::stable_sort(waits, {}, &judge::Wait::start_us);
+  outages_ = judge::service_outages(waits);
   unpaid_ = unpaid_rows(unpaid, std::move(paid_us));
   first_payment_ = judge::first_success_among(std::move(paid));
 }
 
 // A wallet may run out of confirmed coins while the run mines no block.
-bool PaymentOutages::awaited_block(const judge::Interval& stall) const {
+bool PaymentOutages::awaited_block(const judge::Interval& outage) const {
   return std::ranges::any_of(payments_.chain.holds, [&](const MiningHold& hold) {
-    return stall.from < hold.until_us && hold.until_us <= stall.to &&
-           stall.to <= hold.until_us + kBlockNoticedUs;
+    return outage.from < hold.until_us && hold.until_us <= outage.to &&
+           outage.to <= hold.until_us + kBlockNoticedUs;
   });
 }
 
@@ -95,10 +101,11 @@ std::int64_t PaymentOutages::longest_us(const judge::Interval& absence, Holds ho
     const std::int64_t to_us = excused ? std::min(wait.to, absence.to) : wait.to;
     out = std::max(out, to_us - std::max(wait.from, absence.from));
   };
-  for (const judge::Interval& stall : judge::ending_from(stalls_, absence.from)) {
-    if (stall.from >= std::max(until_us, next_us)) break;
-    count({stall.from, stall.from < until_us ? stall.to : std::min(stall.to, next_us)},
-          awaited_block(stall));
+  for (const judge::ServiceOutage& one : judge::outages_after(outages_, absence.from)) {
+    const judge::Interval& outage = one.time;
+    if (outage.from >= std::max(until_us, next_us)) break;
+    count({outage.from, outage.from < until_us ? outage.to : std::min(outage.to, next_us)},
+          awaited_block(outage));
   }
   for (const judge::Interval& row : judge::ending_from(unpaid_, absence.from)) {
     if (row.from >= until_us) break;

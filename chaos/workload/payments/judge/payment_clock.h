@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "chaos/judge/outages.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/payment_records.h"
 
@@ -24,17 +25,17 @@ class PaymentOutages {
   // `payments` must outlive it.
   explicit PaymentOutages(const Payments& payments);
 
-  // The longest time in which an order waited and no payment reached the node, between a fault and
-  // the next one after its recovery. Until the first payment, a row of unpaid orders is one wait.
-  // The records cannot show whether a wait that ends with a hold of blocks was caused by it.
+  // The longest outage, where an order succeeds when its payment reaches the node, between a fault
+  // and the next one after its recovery. Until the first payment, a row of unpaid orders is one
+  // wait. The records cannot show whether a wait that ends with a hold of blocks was caused by it.
   enum class Holds : std::uint8_t { Excuse, DoNotExcuse };
   [[nodiscard]] std::int64_t longest_us(const judge::Interval& absence, Holds holds) const;
 
  private:
-  [[nodiscard]] bool awaited_block(const judge::Interval& stall) const;
+  [[nodiscard]] bool awaited_block(const judge::Interval& outage) const;
 
   const Payments& payments_;
-  std::vector<judge::Interval> stalls_;  // in order
+  std::vector<judge::ServiceOutage> outages_;
   std::vector<judge::Interval> unpaid_;  // in order: the orders not paid between two payments
   judge::FirstSuccess first_payment_;
 };
