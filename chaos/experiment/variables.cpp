@@ -10,6 +10,7 @@
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/input_completion.h"
 #include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/short_form.h"
 #include "chaos/experiment/yaml_input.h"
@@ -298,7 +299,7 @@ Result<Experiment> parse_short_form(const YamlDocument& written, const std::stri
     return error_at(name, 1,
                     "its long form cannot be stored: it is larger than 1 MiB, or a text has a "
                     "control character");
-  return read_experiment(*expanded, text, name);
+  return completed(read_experiment(*expanded, text, name));
 }
 
 Result<Experiment> parse_experiment_input(const std::string& written, const std::string& name,
@@ -313,7 +314,7 @@ Result<Experiment> parse_experiment_input(const std::string& written, const std:
                                           json::json_pointer("/extensions"), document->lines, name);
     if (!filled) return filled.error();
   }
-  return parse_experiment(*text, name);
+  return completed(parse_experiment(*text, name));
 }
 
 Result<Experiment> load_experiment_input(const std::string& path, const Variables& variables) {

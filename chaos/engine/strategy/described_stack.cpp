@@ -12,6 +12,7 @@
 #include "chaos/evidence/govern/lever.h"
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/input_completion.h"
 #include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/schema.h"
@@ -51,7 +52,9 @@ class StackFile {
     for (const char* key : {"explore", "faults", "sequence", "observe", "floor", "stop"}) {
       if (for_trial) own.erase(key);
     }
-    return experiment::read_experiment(whole, experiment::yaml_document(whole.tree), path_);
+    Result<Experiment> read =
+        experiment::read_experiment(whole, experiment::yaml_document(whole.tree), path_);
+    return for_trial ? read : experiment::completed(std::move(read));
   }
 
  private:
