@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/base/http/carried_route.h"
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
@@ -101,6 +102,23 @@ bool has_containers(const SystemPlan& plan) {
 bool is_quorum_member(const SystemPlan& system, const std::string& part) {
   const QuorumPlan* quorum = system.workload->quorum_plan();
   return quorum != nullptr && std::ranges::count(quorum->parts, part) > 0;
+}
+
+TapEnds members_at(const SystemPlan& plan, const TapPlan& tap) {
+  TapEnds out{tap.from.size() == 1 ? tap.from.front() : tap.beside, ""};
+  const std::string host = lower_case(split_address(tap.to).value_or(HostPort{}).host);
+  const auto has_host = [&host](const PartPlan& part) {
+    const std::string ready = lower_case(split_address(part.ready).value_or(HostPort{}).host);
+    return part.target.own_network && !is_loopback_host(host) &&
+           (host == ready || host.substr(0, host.find('.')) == part.name);
+  };
+  if (const PartPlan* server = part_at(plan, "http://" + tap.to))
+    out.server = server->name;
+  else if (std::ranges::count_if(plan.parts, has_host) == 1)
+    out.server = std::ranges::find_if(plan.parts, has_host)->name;
+  if (!is_quorum_member(plan, out.client)) out.client.clear();
+  if (!is_quorum_member(plan, out.server)) out.server.clear();
+  return out;
 }
 
 std::vector<std::string> LeaderPlan::urls() const {

@@ -92,6 +92,12 @@ template <class Plan>
 // Whether the part is a member of the workload's quorum.
 [[nodiscard]] bool is_quorum_member(const SystemPlan& system, const std::string& part);
 
+// The member of the quorum at each end of all of a tap's connections; empty if there is none.
+struct TapEnds {
+  std::string client, server;
+};
+[[nodiscard]] TapEnds members_at(const SystemPlan& plan, const TapPlan& tap);
+
 // The part whose `ready` address this URL has, directly or through a tap. Null if there is none, or
 // if several parts share the address: it is a proxy's.
 [[nodiscard]] const PartPlan* part_at(const SystemPlan& plan, const std::string& url);
