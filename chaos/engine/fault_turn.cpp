@@ -23,9 +23,9 @@ bool leaves_time_for_gap(const Instance& other, Instant now) {
   return now + kLongestGap < sent + milliseconds(kind.parameters.at(fault::kForMs));
 }
 
-// A cut of a tap may take a member down too.
+// A cut of a tap may take a member down too, and a procedure may do anything.
 bool may_change_lead(const experiment::SystemPlan& system, const experiment::FaultInstance& plan) {
-  if (plan.fault->takes_nothing_down()) return false;
+  if (plan.fault->takes_nothing_down()) return plan.fault->name == "procedure";
   if (plan.fault->network) return plan.fault->effect != fault::FaultEffect::Slows;
   return std::ranges::any_of(plan.victims, [&system](const targets::Victim& victim) {
     return experiment::is_quorum_member(system, victim.name);

@@ -350,9 +350,7 @@ void Run::load_phase() {
 void Run::begin_sequence() {
   runtime::EventLoop& loop = folder_->loop();
   const auto send = [this, endpoint = std::size_t{0}]() mutable {
-    workload_->before_requests([this, at = endpoint++ % workload_->client().endpoints().size()] {
-      if (!load_over_) load_->request(at);
-    });
+    if (!load_over_) load_->request(endpoint++ % workload_->client().endpoints().size());
   };
   sequence_ = std::make_unique<FaultSequence>(
       e_, schedule_, *faults_, *workload_,

@@ -99,8 +99,6 @@ class Workload {
   [[nodiscard]] virtual Duration longest_retry() const { return kLongestRetry; }
   // Whether a new operation may be sent now. Retries are never held back.
   [[nodiscard]] virtual bool admit() { return !load_paused_; }
-  // Requests are due. They are sent when `go` is called, which must be within a few milliseconds.
-  virtual void before_requests(const std::function<void()>& go) { go(); }
   // How long the workload itself has kept operations from completing since then. That time counts
   // towards no limit of the run.
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }

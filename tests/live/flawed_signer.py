@@ -41,10 +41,13 @@ FLAWS = {
     "high-s": "returns the higher of the two possible s",
     "wrong-recovery-id": "returns the recovery id 27 with every signature",
 }
+LEASES_S = {"short-lease": 1.5, "long-lease": 15}
 DISGUISES = {
     "none": "",
     "slow-first-request": "takes a second for its first request after a start",
     "failing-first-request": "answers its first request after a start with 503",
+    "short-lease": "the standby of a pair answers with 503 until a lease of 1.5 s has run out",
+    "long-lease": "the same with a lease of 15 s",
 }
 
 
@@ -203,6 +206,7 @@ class Pair(FlawedSigner):
         super().__init__(given)
         self.single, self.file = True, given.data.parent / "shared-slot"
         self.leads_from = time.monotonic() + CATCH_UP_S * self.restarted
+        self.lease_s, self.lease_ends = LEASES_S.get(given.disguise, 0), 0.0
         self.highest = HighestSlot(self.file, forgets=False)
         self.is_stale = (self.flaw, self.index) in (("standby-without-slots", 2),
                                                     ("stale-failback", 1))
@@ -223,9 +227,12 @@ class Pair(FlawedSigner):
         if self.index == 2:
             status, response = call(self.peers[1], "/sign", request)
             if status == 200:
+                self.lease_ends = time.monotonic() + self.lease_s
                 return response
             if status != 503:
                 raise Failure(status, response["error"])
+            if time.monotonic() < self.lease_ends:
+                raise Failure(503, "not the leader")
         elif time.monotonic() < self.leads_from:
             raise Failure(503, "catching up")
         return super().sign(request)

@@ -27,7 +27,7 @@ class Signer:
     """Its members are m1, m2, ..., one for each of `flaws`."""
 
     def __init__(self, test, name, *flaws, disguise="none", **signing):
-        self.test = test
+        self.test, self.more = test, {}
         self.folder = fresh_runs("-".join(["signer", test.id().rsplit(".", 1)[-1], name]))
         *self.ports, self.spare_port = free_ports(len(flaws) + 1)
         self.parts = {f"m{i}": self.part(self.ports[i - 1], "flawed_signer.py", "--member", i,
@@ -62,7 +62,7 @@ class Signer:
         path = self.folder / "experiment.yaml"
         path.write_text(json.dumps({"title": "A signer", "description": "A test.", "extensions": [{
             "name": "quorum-roulette", "version": 1, "seed": 1, "faults": faults,
-            "system": {"parts": self.parts, "signing": self.signing},
+            "system": {"parts": self.parts, "signing": self.signing, **self.more},
             "workload": {"rate_per_s": 4, "duration_s": duration_s, "undisturbed_s": 1}}]}))
         done = subprocess.run([TOOL, "run", path, "--runs", self.folder / "runs", "--json", *flags],
                               cwd=ROOT, text=True, capture_output=True, timeout=90 * PATIENCE,
@@ -94,6 +94,34 @@ class Slots(unittest.TestCase):
 
     def test_failing(self):
         self.twins("failing-first-request")
+
+    def pair(self, flaw, disguise="none"):
+        signer = Signer(self, flaw, flaw, flaw, disguise=disguise, objectives={"outage_ms": 20000})
+        signer.signing["quorum"]["threshold"] = 1
+        del signer.signing["request"]["urls"][0]
+        return signer.with_slots()
+
+    def takeover(self, disguise, down_ms, *flaws):
+        kill = {**KILL, "recover": {"after_ms": down_ms}}
+        correct, *flawed = side_by_side(*(
+            lambda flaw=flaw: self.pair(flaw, disguise).run([kill], down_ms // 1000 + 10)
+            for flaw in ("none", *flaws)))
+        self.assertEqual(correct.expect("pass")["slots-kept-across-faults"], "shown")
+        for one in flawed:
+            one.expect("fail", "slot-signed-twice")
+
+    def test_pair(self):
+        self.takeover("short-lease", 2000, "standby-without-slots", "stale-failback")
+
+    def test_long_lease(self):
+        self.takeover("long-lease", 17000, "standby-without-slots")
+
+    def test_procedure(self):
+        signer = self.pair("none")
+        signer.more = {"procedures": {"erase": {
+            "command": ["rm", str(signer.folder / "shared-slot")]}}}
+        erase = {"target": {"procedure": "erase"}, "do": "procedure", "trigger": {"at_ms": 2100}}
+        signer.run([erase], 5).expect("fail", "slot-signed-twice")
 
 
 class Threshold(unittest.TestCase):

@@ -23,6 +23,12 @@ tool_test(NAME "a slow first request does not hide a signer that forgot its slot
   TIMEOUT 150 COMMAND signer_accounts_test.py Slots.test_slow)
 tool_test(NAME "a failing first request does not hide a signer that forgot its slots"
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Slots.test_failing)
+tool_test(NAME "a correct pair passes, and a standby or a returned leader without the slots fails"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Slots.test_pair)
+tool_test(NAME "a correct pair with a lease of 15 s passes"
+  TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Slots.test_long_lease)
+tool_test(NAME "a procedure that erases the last slot is found"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Slots.test_procedure)
 tool_test(NAME "a gateway's 503 does not prove a threshold, and a member's own error does"
   TIMEOUT 150 COMMAND signer_accounts_test.py Threshold.test_gateway)
 tool_test(NAME "a group whose third member holds the whole key fails, and its twin passes"

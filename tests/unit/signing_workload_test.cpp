@@ -13,7 +13,6 @@
 #include "chaos/engine/load/open_loop.h"
 #include "chaos/workload/signing/signer_client.h"
 #include "chaos/workload/signing/signing_workload.h"
-#include "chaos/workload/signing/standby_hold.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/schnorr.h"
 #include "tests/unit/runtime_fixture.h"
@@ -139,7 +138,7 @@ signing::SigningWorkloadSetup setup_with(const Options& options) {
           options.slots ? std::optional<std::int64_t>(1) : std::nullopt,
           /*conflict_share=*/0,
           /*seed=*/0,
-          /*in_sequence=*/false,
+          /*tracks_successes=*/false,
           options.run_dir};
 }
 
@@ -178,8 +177,6 @@ class SigningRun final : public signing::SigningWorkload {
   std::unique_ptr<Load> load;
   std::uint32_t threshold = 2, members = 3;
   std::uint32_t survivors = 0;  // in State::Down
-  std::string url_of_victim;    // an endpoint's name
-  bool is_stopping = false;     // a member
 
   // Empty if it succeeds.
   std::string first_error() {
@@ -199,7 +196,7 @@ class SigningRun final : public signing::SigningWorkload {
   }
   void fault(Signer::State state) {
     note_fault();
-    if (state == Signer::State::Down) note_kill();
+    if (state == Signer::State::Down) note_change();
     service->state = state;
   }
   // All that a run of a series does before and after its load.
@@ -247,8 +244,6 @@ class SigningRun final : public signing::SigningWorkload {
     return {"signers", service->state == Signer::State::Down ? survivors : members, members,
             threshold};
   }
-  bool is_member_down(const std::string& name) const override { return name == url_of_victim; }
-  bool has_stopping_member() const override { return is_stopping; }
 
   runtime::EventLoop& loop_;
   runtime::test::TemporaryFolder folder_;
@@ -469,12 +464,9 @@ TEST_CASE("a signer that has dropped its old slots signs the first one twice aft
 }
 
 TEST_CASE("a restarted signer gets no new slot until it has answered for its last one") {
-  const bool answers = GENERATE(true, false);
   runtime::EventLoop loop;
-  SigningRun run(loop, {.rate_per_s = 200,
-                        .slots = true,
-                        .conflicting_slots = true,
-                        .outage_ms = answers ? 60'000U : 1000U});
+  SigningRun run(
+      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
   run.survivors = GENERATE(0U, 1U);
   run.begin_load();
   run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
@@ -485,16 +477,12 @@ TEST_CASE("a restarted signer gets no new slot until it has answered for its las
   run.service->state = Signer::State::Holding;  // its first request is slow
   run.recovered();
   run.until([&] { return !run.service->held.empty(); });
+  const std::size_t held = run.service->held.size();
+  run.until([&] { return run.service->held.size() > held; });
   run.service->state = Signer::State::Up;
-  if (answers) {
-    static_cast<void>(loop.run_until([] { return false; }, milliseconds(300)));
-    CHECK(run.service->highest_slot == last);
-    run.service->release_newest_first();
-  }
+  run.service->release_newest_first();
+  CHECK(run.service->highest_slot == last);
   run.until([&] { return run.service->highest_slot > last; });
-  const auto holds = run.take_holds();
-  REQUIRE(holds.size() == 1);
-  CHECK(holds.front().lost_us >= (answers ? 300'000 : 500'000));
 }
 
 TEST_CASE("a later run asks for the last slot of its series until the signer answers") {
@@ -710,69 +698,11 @@ TEST_CASE("a standby that takes over gets no fresh request before it has answere
   run.service->state = Signer::State::Up;
   run.until_more_signed(3);
   run.load->close();
-  const Error held = not_sent_error("the standby is first asked for the last slot");
+  const Error held = not_sent_error("the URL failed the conflict before it");
   CHECK_FALSE(run.history("no_answer", {{"error", held.message}}).empty());
-  CHECK_FALSE(run.take_holds().empty());
 }
 
-TEST_CASE("a standby gets the conflict first although the stopping leader has refused it") {
-  runtime::EventLoop loop;
-  SigningRun run(
-      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
-  run.threshold = 1;
-  run.begin_load();
-  run.until_more_signed(3);
-  run.until([&] { return !run.delays_fault(); });
-  run.fault(Signer::State::Up);
-  run.is_stopping = true;
-  const std::int64_t last = run.service->highest_slot;
-  const std::uint64_t requested = run.load->counts().requested;
-  run.until([&] { return run.load->counts().requested >= requested + 10; });
-  CHECK(run.service->highest_slot == last);
-  run.is_stopping = false;
-  run.service->highest_slot = 0;
-  run.until_more_signed(3);
-  run.load->close();
-  CHECK(run.service->signed_slots[last].size() == 2);
-  CHECK_FALSE(run.take_holds().empty());
-}
-
-TEST_CASE("a leader that returns and fails its first request gets a second conflict") {
-  runtime::EventLoop loop;
-  SigningRun run(loop,
-                 {.clients = 1, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
-  run.threshold = 1;
-  run.begin_load();
-  run.until_more_signed(3);
-  run.fault(Signer::State::Up);
-  run.until_more_signed(20);
-  std::int64_t last = 0;
-  run.service->before_reply = [&](std::int64_t slot) {
-    if (last > 0 || slot != run.service->highest_slot) return;
-    last = std::exchange(run.service->highest_slot, 0);
-    run.service->errors = 1;
-  };
-  run.until([&] { return last > 0; });
-  run.until_more_signed(3);
-  run.load->close();
-  CHECK(run.service->signed_slots[last].size() == 2);
-}
-
-TEST_CASE("no fresh request waits at a paused member") {
-  runtime::EventLoop loop;
-  SigningRun run(loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .urls = 2});
-  run.threshold = 1;
-  run.begin_load();
-  run.until_more_signed(3);
-  run.fault(Signer::State::Up);
-  run.service->silent = {0};
-  run.url_of_victim = "service-1";
-  run.until_more_signed(60);
-  run.load->close();
-  CHECK(run.service->new_slots_not_taken == 0);
-}
-
-TEST_CASE("a timed fault waits for the requests in flight only if the members sign alone") {
+TEST_CASE("a timed fault waits for the requests in flight, for a bounded time") {
   runtime::EventLoop loop;
   SigningRun run(
       loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
@@ -780,131 +710,12 @@ TEST_CASE("a timed fault waits for the requests in flight only if the members si
   run.until_more_signed(40);
   run.service->state = Signer::State::Holding;
   run.until([&] { return run.service->held.size() > 5; });
-  CHECK_FALSE(run.delays_fault());
-  run.threshold = 1;
+  CHECK(run.admit());
   CHECK(run.delays_fault());
+  CHECK_FALSE(run.admit());
   run.until([&] { return !run.delays_fault(); });  // it gives up on requests that hang
   run.load->close();
-  const Error held = not_sent_error("a fault waits for the requests in flight");
-  CHECK_FALSE(run.history("no_answer", {{"error", held.message}}).empty());
   CHECK_FALSE(run.take_holds().empty());
-}
-
-TEST_CASE("a series does not take a request that was kept back for the answer of a standby") {
-  const runtime::test::TemporaryFolder folder;
-  runtime::EventLoop loop;
-  SigningRun run(loop, {.rate_per_s = 200,
-                        .slots = true,
-                        .conflicting_slots = true,
-                        .urls = 2,
-                        .outage_ms = 60'000,
-                        .run_dir = folder / "run"});
-  run.threshold = 1;
-  run.service->standbys = {1};
-  run.service->standby_status = 503;
-  REQUIRE(run.join_series(folder / "series").ok());
-  run.begin_load();
-  run.until_more_signed(10);
-  run.service->state = Signer::State::Holding;
-  run.until([&] { return run.service->held.size() > 5; });
-  REQUIRE(run.delays_fault());
-  const std::uint64_t requested = run.load->counts().requested;
-  run.until([&] { return run.load->counts().requested >= requested + 10; });
-  REQUIRE(run.leave_series([] {}).ok());
-  run.load->close();
-  CHECK(series_totals(folder / "run").at("standby_statuses") == json::array({503}));
-}
-
-TEST_CASE("the hold during a slow stop is recorded although conflicts fail afterwards") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::StandbyHold hold;
-  hold.note_fault(at(1000), seconds(5));
-  hold.ignore_conflicts_until(at(3500));
-  hold.note_conflict(at(1900), at(2000), ReplyOutcome::Refused, log);
-  hold.note_conflict(at(2900), at(3000), ReplyOutcome::Refused, log);
-  hold.note_gone(at(3010), seconds(5));
-  hold.note_conflict(at(6400), at(6410), ReplyOutcome::Unknown, log);
-  CHECK(hold.holds(at(6420)));
-  hold.note_conflict(at(6490), at(6500), ReplyOutcome::Refused, log);
-  CHECK_FALSE(hold.holds(at(6500)));
-  std::int64_t lost_us = 0;
-  for (const chaos::record::OwnDelay& one : log.take()) lost_us += one.lost_us;
-  CHECK(lost_us == milliseconds(2100).us);
-}
-
-TEST_CASE("a gap is bounded, and recorded from the first request that it kept back") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::GapHold gap;
-  CHECK_FALSE(gap.keeps_back(at(900)));
-  CHECK(gap.delays_fault(at(1000), seconds(1), log));
-  CHECK(gap.keeps_back(at(1200)));
-  CHECK_FALSE(gap.delays_fault(at(2000), seconds(1), log));
-  CHECK_FALSE(gap.keeps_back(at(2000)));
-  CHECK(gap.delays_fault(at(3000), seconds(1), log));  // for another fault
-  gap.end(at(3010), log);
-  CHECK_FALSE(gap.keeps_back(at(3020)));
-  const std::vector<chaos::record::OwnDelay> holds = log.take();
-  REQUIRE(holds.size() == 1);
-  CHECK(holds[0].from_us == at(1200).us);
-  CHECK(holds[0].to_us == at(2000).us);
-}
-
-TEST_CASE("the first new slot after the hold of a standby goes alone") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::StandbyHold hold;
-  CHECK_FALSE(hold.keeps_apart(at(900)));
-  CHECK_FALSE(hold.keeps_apart(at(900)));
-  hold.note_fault(at(1000), seconds(1));
-  hold.note_conflict(at(1000), at(1004), ReplyOutcome::Refused, log);
-  CHECK_FALSE(hold.keeps_apart(at(1004)));
-  CHECK(hold.keeps_apart(at(1005)));
-  SECTION("it signs") {
-    hold.note_fresh(at(1004), at(1010), ReplyOutcome::Accepted, log);
-    CHECK_FALSE(hold.keeps_apart(at(1010)));
-    CHECK_FALSE(hold.keeps_apart(at(1010)));
-  }
-  SECTION("it is silent") {
-    CHECK(hold.keeps_apart(at(1053)));
-    CHECK_FALSE(hold.keeps_apart(at(1054)));
-    CHECK_FALSE(hold.keeps_apart(at(1054)));
-  }
-}
-
-TEST_CASE("the hold of a standby is bounded, and recorded as far as it may have cost time") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::StandbyHold hold;
-  hold.note_fault(at(1000), seconds(1));
-  hold.note_conflict(at(990), at(1010), ReplyOutcome::Refused, log);  // from before the fault
-  hold.note_conflict(at(1100), at(1110), ReplyOutcome::Unknown, log);
-  CHECK(hold.holds(at(1999)));
-  SECTION("it answers") {
-    hold.note_conflict(at(1200), at(1500), GENERATE(ReplyOutcome::Refused, ReplyOutcome::Accepted),
-                       log);
-    CHECK_FALSE(hold.holds(at(1500)));
-    CHECK(log.take().at(0).lost_us == 400'000);
-    const bool signs = GENERATE(false, true);
-    hold.note_fresh(at(1500), at(1510), signs ? ReplyOutcome::Accepted : ReplyOutcome::Refused,
-                    log);
-    CHECK(hold.holds(at(1510)) == !signs);
-    CHECK(hold.has_signed() == signs);
-    hold.note_fault(at(5000), seconds(1));
-    CHECK(hold.holds(at(5000)));
-  }
-  SECTION("it does not answer") {
-    CHECK_FALSE(hold.holds(at(2000)));
-    const bool signs = GENERATE(false, true);
-    hold.note_fresh(at(2000), at(2010), signs ? ReplyOutcome::Accepted : ReplyOutcome::Unknown,
-                    log);
-    CHECK(log.take().empty() == !signs);
-  }
-  SECTION("the leader is back") {
-    hold.end();
-    CHECK_FALSE(hold.holds(at(1200)));
-  }
 }
 
 TEST_CASE("a leader that returns without the newer slots signs one twice, even if it is slow") {
@@ -920,7 +731,6 @@ TEST_CASE("a leader that returns without the newer slots signs one twice, even i
   run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
   run.until_more_signed(4);
   run.fault(Signer::State::Up);
-  run.url_of_victim = "service-1";
   run.service->standbys = {0};
   run.until_more_signed(6);
   run.service->standbys = {0, 1};
@@ -940,46 +750,6 @@ TEST_CASE("a leader that returns without the newer slots signs one twice, even i
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
 }
 
-TEST_CASE("the hold of an endpoint that returns is bounded, and recorded if it cost time") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::ReturnHold hold;
-  hold.note_conflict(at(500), not_sent_error("connection refused"), log);
-  CHECK_FALSE(hold.keeps_back(at(500)));
-  hold.enable(seconds(1));
-  hold.note_conflict(at(1000), not_sent_error("connection refused"), log);
-  CHECK(hold.keeps_back(at(1100)));
-  CHECK_FALSE(hold.keeps_back(at(2000)));
-  const bool refuses = GENERATE(false, true);
-  Answer answer;
-  answer.outcome = refuses ? ReplyOutcome::Refused : ReplyOutcome::Unknown;
-  hold.note_conflict(at(1500), answer, log);
-  CHECK(log.take().empty() == !refuses);
-  CHECK(hold.keeps_back(at(1500)) == !refuses);
-}
-
-TEST_CASE(
-    "a URL that forwards is held while a conflict takes unusually long, and that is recorded") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::SlowConflictHold hold;
-  hold.enable(seconds(1), milliseconds(20));
-  const bool is_unusual = GENERATE(false, true);
-  hold.note_sent(at(9000));
-  hold.note_conflict(at(9000), at(is_unusual ? 9005 : 9100), ReplyOutcome::Refused, log);
-  hold.note_sent(at(9200));
-  CHECK(hold.keeps_back(at(9240)) == is_unusual);
-  hold.note_sent(at(9450));
-  hold.note_conflict(at(9450), at(9455), ReplyOutcome::Unknown, log);  // from another member
-  CHECK(hold.keeps_back(at(9460)) == is_unusual);
-  CHECK_FALSE(hold.holds(at(10'200)));
-  hold.note_conflict(at(9200), at(9540), GENERATE(ReplyOutcome::Refused, ReplyOutcome::Unknown),
-                     log);
-  CHECK_FALSE(hold.keeps_back(at(9540)));
-  const auto holds = log.take();
-  CHECK((holds.empty() ? 0 : holds[0].lost_us) == (is_unusual ? 300'000 : 0));
-}
-
 TEST_CASE("a conflict is refused before the first fault, even if only one URL takes requests") {
   runtime::EventLoop loop;
   SigningRun run(loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .urls = 2});
@@ -993,20 +763,6 @@ TEST_CASE("a conflict is refused before the first fault, even if only one URL ta
   };
   run.until(has_refused_conflict);
   run.load->close();
-}
-
-TEST_CASE("an endpoint that returns as a standby is held whenever it takes the lead back") {
-  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
-  chaos::record::OwnDelayLog log;
-  signing::ReturnHold hold;
-  hold.enable(seconds(1));
-  hold.note_conflict(at(1000), not_sent_error("connection refused"), log);
-  Answer answer;
-  answer.outcome = ReplyOutcome::Unknown;
-  hold.note_conflict(at(5000), answer, log);
-  CHECK(hold.keeps_back(at(5100)));
-  hold.note_conflict(at(5900), answer, log);  // a slow error
-  CHECK_FALSE(hold.keeps_back(at(6000)));
 }
 
 TEST_CASE("a member that takes the lead long after a fault, without the slots, signs one twice") {
@@ -1025,36 +781,14 @@ TEST_CASE("a member that takes the lead long after a fault, without the slots, s
   const Instant late = loop.now() + milliseconds(200);
   run.until([&] { return loop.now() > late; });
   run.until_more_signed(10);
-  run.load->stop();
-  run.until([&] { return run.load->drained(); });
+  run.pause_load(true);
+  run.until([&] { return run.load->counts().open == 0; });
   const std::int64_t last = run.service->highest_slot;
   if (forgets) run.service->highest_slot = last - 1;
-  run.before_requests([] {});
-  run.await_completion();
+  run.pause_load(false);
+  run.until([&] { return run.service->highest_slot > last; });
   run.load->close();
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
-}
-
-TEST_CASE("a URL that used to sign is held until it answers, unless its own member is down") {
-  const bool is_down = GENERATE(false, true);
-  runtime::EventLoop loop;
-  SigningRun run(loop, {.rate_per_s = 200,
-                        .slots = true,
-                        .conflicting_slots = true,
-                        .urls = 2,
-                        .outage_ms = 60'000});
-  run.threshold = 1;
-  run.begin_load();
-  run.until_more_signed(40);
-  run.fault(Signer::State::Up);
-  run.service->standbys = {1};
-  if (is_down) run.url_of_victim = "service-2";
-  run.recovered();
-  run.until_more_signed(200);  // the hold ends at the next tick
-  run.load->close();
-  CHECK(run.service->new_slots_not_taken == 0);
-  const Error down = not_sent_error("its member is down, and is first asked for the last slot");
-  CHECK(run.history("no_answer", {{"error", down.message}}).empty() != is_down);
 }
 
 TEST_CASE("behind gateways, a slow standby gets the conflict first although no request failed") {

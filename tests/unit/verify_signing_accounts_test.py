@@ -17,7 +17,6 @@ from verify_bundle_test import Forger, verified
 from verify_signing_test import Judged, killed, rejoin_probe, threshold_probe
 
 ERROR_500 = {"status": 500, "told": "unknown"}
-ERROR_504 = {"status": 504, "told": "unknown"}
 
 
 def spread(run):
@@ -67,15 +66,14 @@ def behind_gateway(*faults, members=2, threshold=1):
     for request in run.requests:
         request["key"] = {"slot": request["at"]}
     refuse(run, 9000, 2800)
-    ask_ahead(run, min(one["at"] + one["down"] for one in faults))
     return run
 
 
-def ask_ahead(run, since_ms, until_ms=11000, took_ms=5):
-    """Each URL that signs in this time has just refused the highest slot. Returns the conflicts."""
+def ask_ahead(run, since_ms, until_ms=11000):
+    """Each URL that signs in this time first refuses the highest slot. Returns the conflicts."""
     signed = [one for one in run.requests if one["result"] == "signed"]
     slots = {one["digest"]: one["key"]["slot"] for one in run.requests if "slot" in one["key"]}
-    return [run.ask(one["at"] - took_ms, end=one["at"] - 1, result="refused",
+    return [run.ask(one["at"] + 1, end=one["at"] + 2, result="refused",
                     endpoint=one.get("endpoint", 0),
                     key={"purpose": "conflict", "slot": max(
                         slots[other["digest"]] for other in signed if other["end"] < one["at"])})
@@ -185,346 +183,27 @@ def restarted_signer(**options):
 
 
 class SlotControls(Accounts):
-    def test_the_last_slot_must_be_refused_before_a_new_one_is_signed(self):
-        run, conflict = restarted_signer()
-        self.passes(run, "one-signature-per-slot")
-        self.assertEqual(self.state("slots-kept-by-every-member"), "shown")
-        conflict["end"] = 4650
-        self.is_open(run, "last-slot-not-refused")
-        conflict.update(end=3670, key={"slot": 7, "purpose": "conflict"})
-        self.is_open(run, "last-slot-not-refused")
-
-    def test_a_signer_that_refuses_everything_shows_nothing(self):
-        run, conflict = restarted_signer()
-        run.ask(3700, result="refused", key={"slot": 100, "purpose": "heartbeat"})
-        self.is_open(run, "last-slot-not-refused")
-        run.ask(3750, digest=conflict["digest"], result="refused")
-        self.passes(run, "one-signature-per-slot")
-
-    def test_a_survivor_does_not_refuse_for_the_members_that_were_killed(self):
-        run = SigningRun([fault("m2 m3", 3000)], conflicting_slots=True)
-        run.ports, run.keys = [FIRST_PORT, FIRST_PORT + 1], {"blast_radius": {"signers": 2}}
-        for slot, request in enumerate(run.requests, 1):
-            request["key"] = {"slot": slot}
-        conflict = run.ask(3650, result="refused", key={"slot": 8, "purpose": "conflict"})
-        self.passes(run, "one-signature-per-slot")
-        run.between(5000, 5100, endpoint=1)
-        self.is_open(run, "last-slot-not-refused")
-        run.ask(3700, digest=conflict["digest"], result="refused", endpoint=1)
-        self.passes(run, "one-signature-per-slot")
-
-    def test_faults_that_overlap_kill_a_quorum_together(self):
-        for at_ms, down_ms, together in ((3000, 500, True), (3200, 500, True),
-                                         (3200, 3000, False), (3700, 500, False)):
-            run = SigningRun([fault("m2", 3000), fault("m3", at_ms, down_ms)],
-                             conflicting_slots=True)
-            run.keys = {"blast_radius": {"signers": 2}}
-            for request in run.requests:
-                request["key"] = {"slot": request["at"]}
-            run.ask(9000, result="refused", key={"slot": 2800, "purpose": "conflict"})
-            if together:
-                self.is_open(run, "last-slot-not-refused")
-                last = 2800 if at_ms == 3000 else 3050
-                run.ask(3650, result="refused", key={"slot": last, "purpose": "conflict"})
-            self.passes(run, "one-signature-per-slot")
-
-    def test_a_standby_must_refuse_the_last_slot_before_it_signs(self):
-        run = failover(conflicting_slots=True)
-        last = {"result": "refused", "endpoint": 1, "key": {"slot": 8, "purpose": "conflict"}}
-        later = run.ask(4000, **last)
-        self.is_open(run, "standby-did-not-refuse")
-        ahead = run.ask(3010, digest=later["digest"], **last)
-        self.passes(run, "one-signature-per-slot")
-        ahead["end"] = 3900
-        self.is_open(run, "standby-did-not-refuse")
-        ahead["end"] = 3030
-        run.ask(3040, result="refused", endpoint=1, key={"slot": 100, "purpose": "heartbeat"})
-        self.is_open(run, "standby-did-not-refuse")
-
-    def test_a_request_in_flight_may_teach_the_standby_a_higher_slot(self):
-        run = SigningRun([fault("m1", 3000)], members=2, threshold=1, conflicting_slots=True)
-        for request in run.requests:
-            request["key"] = {"slot": request["at"]}
-        last = {"result": "refused", "key": {"slot": 2800, "purpose": "conflict"}}
-        run.ask(4000, digest=run.ask(3020, **last)["digest"], **last)
-        ask_ahead(run, 3500)
-        self.passes(run, "one-signature-per-slot")
-        crossing = run.ask(2995, key={"slot": 2995})
-        self.is_open(run, "request-crossed-takeover")
-        for result in ("error", "silent"):
-            crossing["result"] = result
-            self.is_open(run, "request-crossed-takeover")
-        crossing["result"] = "not-sent"
-        run.ask(3060, digest=crossing["digest"])
-        self.passes(run, "one-signature-per-slot")
-
-    def test_a_request_that_timed_out_before_the_fault_may_still_reach_the_standby(self):
+    def pair(self):
+        """m1 is killed at 3000. Each later signature has waited for a refusal."""
         run = behind_gateway(fault("m1", 3000))
-        refuse(run, 3020, 2800)
-        lost = run.ask(2900, key={"slot": 2900}, result="error")
-        run.ask(3100, digest=lost["digest"])
+        return run, ask_ahead(run, 3000)
+
+    def kept(self, run):
         self.passes(run, "one-signature-per-slot")
-        for changes in ({"result": {"status": 504, "told": "unknown"}},
-                        {"result": "silent", "at": 1900, "end": 2950}):
-            lost.update(changes)
-            lost["key"]["slot"] = 2900
-            self.is_open(run, "request-crossed-takeover")
-            lost["key"]["slot"] = 2700  # it teaches nothing about slot 2800
-            self.assertNotIn("request-crossed-takeover", self.doubts(run))
+        return self.state("slots-kept-across-faults")
 
-    def test_the_refusal_of_a_leader_that_is_stopping_does_not_count_for_the_standby(self):
-        run = behind_gateway({**fault("m1", 3000, 1000, "SIGTERM"), "stop": 400})
-        refuse(run, 3010, 2800)
-        self.is_open(run, "standby-did-not-refuse")
-        late = refuse(run, 3410, 3300)
-        self.passes(run, "one-signature-per-slot")
-        late["at"] = 3390
-        self.is_open(run, "standby-did-not-refuse")
+    def test_each_new_slot_must_wait_for_a_refusal_of_the_last_one(self):
+        run, conflicts = self.pair()
+        self.assertEqual(self.kept(run), "shown")
+        conflicts[0]["result"] = "error"
+        self.assertEqual(self.kept(run), "waived")
+        conflicts[0].update(result="refused", at=3005, end=3010)  # a standby refuses everything
+        self.assertEqual(self.kept(run), "waived")
 
-    def test_each_of_two_faults_that_overlap_needs_its_own_refusal(self):
-        for members in (2, 3):
-            run = behind_gateway(fault("m1", 3000, 2000), fault("m2", 4000, 200, "SIGSTOP"),
-                                 members=members)
-            first = refuse(run, 4900, 2800)
-            self.is_open(run, "standby-did-not-refuse")
-            first.update(at=3010, end=3030)
-            refuse(run, 8000, 2800)
-            if members == 3:
-                self.is_open(run, "standby-did-not-refuse")
-                refuse(run, 4010, 3800)
-            self.passes(run, "one-signature-per-slot")
-
-    def test_a_gateway_may_keep_a_request_for_the_restarted_signer(self):
-        run, _ = restarted_signer()
-        lost = run.ask(2990, key={"slot": 9}, result="error")
-        self.assertNotIn("request-crossed-takeover", self.doubts(run))
-        lost.update(result="silent", end=4100)
-        self.is_open(run, "request-crossed-takeover")
-        run.ports = [FIRST_PORT]
-        self.assertNotIn("request-crossed-takeover", self.doubts(run))
-
-    def test_a_gateway_may_keep_a_request_across_several_faults(self):
-        run = SigningRun([fault("m1", 3000, signal="SIGSTOP"), fault("m1", 7000)], members=1,
-                         threshold=1, conflicting_slots=True)
-        for slot, request in enumerate(run.requests, 1):
-            request["key"] = {"slot": slot}
-        run.ask(7650, result="refused", key={"slot": 24, "purpose": "conflict"})
-        self.passes(run, "one-signature-per-slot")
-        run.ask(1100, key={"slot": 24}, result="silent", end=2200)
-        self.is_open(run, "request-crossed-takeover")
-
-    def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
-        run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,
-                         threshold=1, conflicting_slots=True)
-        for slot, request in enumerate(run.requests, 1):
-            request["key"] = {"slot": slot}
-        run.ask(4000, result="refused", key={"slot": 8, "purpose": "conflict"})
-        ask_ahead(run, 3500, 7000)
-        ask_ahead(run, 7100)
-        for at_ms, slot in ((3010, 8), (7010, 24)):
-            self.is_open(run, "standby-did-not-refuse")
-            ahead = run.ask(at_ms, result="refused", key={"slot": slot, "purpose": "conflict"})
-        self.passes(run, "one-signature-per-slot")
-        ahead["end"] = 7900
-        self.is_open(run, "standby-did-not-refuse")
-
-    def test_each_url_that_may_forward_must_refuse_the_last_slot_after_a_fault(self):
-        """First m2 forwards to m1 until that is killed. Then both URLs are gateways."""
-        for port, forwarding in ((FIRST_PORT, [1]), (PROXY_PORT, [0, 1])):
-            run = killed(members=2, threshold=1, conflicting_slots=True)
-            for slot, request in enumerate(run.requests, 1):
-                request["key"] = {"slot": slot}
-            spread(run).ports = [port, port + 1]
-            last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
-            later = run.ask(5000, **last)
-            ask_ahead(run, 3500)
-            for endpoint in forwarding:
-                self.is_open(run, "standby-did-not-refuse")
-                run.ask(3010, digest=later["digest"], endpoint=endpoint, **last)
-            self.passes(run, "one-signature-per-slot")
-        run.ask(3400, digest=9, result="refused")  # the other gateway has got slot 10 signed
-        self.passes(run, "one-signature-per-slot")
-        run.ask(4047, result="refused", key={"slot": 100, "purpose": "heartbeat"})
-        self.is_open(run, "standby-did-not-refuse")
-
-    def test_conflicts_must_cover_the_time_in_which_a_member_may_take_the_lead_back(self):
-        run = behind_gateway(fault("m1", 3000))
-        refuse(run, 3020, 2800)
-        self.passes(run, "one-signature-per-slot")
-        ahead = [one for one in run.requests if one["result"] == "refused" and
-                 one["at"] % 250 == 45]
-        for took_ms, is_covered in ((30, False), (20, True)):
-            for one in ahead:
-                one["at"] = one["end"] + 1 - took_ms
-            self.assertEqual("failback-untested" not in self.doubts(run), is_covered, self.screen)
-        ahead[5]["result"] = "error"
-        self.is_open(run, "member-did-not-refuse")
-        ahead[5]["result"] = "refused"
-        for one in ahead[:4]:
-            one["end"] += 30  # after the signature
-        self.is_open(run, "failback-untested")
-        for one in ahead[:4]:
-            one["end"] -= 30
-            one["key"]["slot"] = 2800  # which a member without the later slots refuses too
-        self.is_open(run, "failback-untested")
-        run.faults[0]["recover"] = "none"
-        self.assertNotIn("failback-untested", self.doubts(run))
-
-    def test_a_request_that_times_out_ends_a_gap(self):
-        run = behind_gateway(fault("m1", 3000))
-        refuse(run, 3020, 2800)
-        lost = [run.ask(at_ms + 150, result="error", key={"slot": at_ms + 1, "purpose": "check"})
-                for at_ms in range(4050, 7050, 250)]
-        self.assertNotIn("failback-untested", self.doubts(run))
-        for one in lost:
-            one["result"] = ERROR_504
-        self.assertIn("failback-untested", self.doubts(run))
-        for one in lost:
-            refuse(run, one["at"] - 10, one["key"]["slot"] - 1)["end"] = one["at"] - 1
-        self.assertNotIn("failback-untested", self.doubts(run))
-
-    def test_a_timeout_after_a_failed_conflict_may_have_taught_the_leader_a_slot(self):
-        run = behind_gateway(fault("m1", 3000))
-        refuse(run, 3020, 2800)
-        conflict = refuse(run, 6100, 6050)
-        lost = run.ask(6125, result=ERROR_504, key={"slot": 6125, "purpose": "check"})
-        self.passes(run, "one-signature-per-slot")
-        conflict["result"] = "error"
-        self.is_open(run, "member-did-not-refuse")
-        lost["result"] = "error"
-        self.passes(run, "one-signature-per-slot")
-        lost["result"] = ERROR_504
-        refuse(run, 6250, 6200)
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        run.between(6295, 6296, result="error")
-        self.is_open(run, "member-did-not-refuse")
-
-    def test_a_conflict_that_may_have_been_overtaken_does_not_shorten_a_gap(self):
-        run = behind_gateway(fault("m1", 3000))
-        refuse(run, 3020, 2800)
-        ahead = [one for one in run.requests if one["result"] == "refused" and
-                 one["at"] % 250 == 45]
-        for one in ahead:
-            one["end"] += 13  # each is refused while its request is being signed
-        refuse(run, 3700, 2800)["end"] = 3701  # an old slot may be refused faster
-        self.passes(run, "one-signature-per-slot")
-        ahead[0]["end"] -= 13
-        self.is_open(run, "failback-untested")
-
-    def test_two_quorums_that_share_no_member_are_a_leader_and_a_standby(self):
-        for members in (3, 4):
-            run = behind_gateway(fault("m1", 3000), members=members, threshold=2)
-            self.assertEqual("standby-did-not-refuse" in self.doubts(run), members == 4)
-        refuse(run, 3020, 2800)
-        self.passes(run, "one-signature-per-slot")
-        run.between(6045, 6046, result="error")
-        self.is_open(run, "member-did-not-refuse")
-
-    def test_a_fault_at_a_point_must_not_have_hit_a_conflict(self):
-        point = "m1.fsync.before"
-        kill = verify_signing_test.Points.kill_at(point, {"part": "m1"}, sender="m1",
-                                                  sender_relation="victim").faults[0]
-        run, hit = behind_gateway(kill), kill["line"]["hit"]
-        run.part_records = [{"record": "call", "part": "m1", "t_us": 2_999_000, "fault_id": 1,
-                             "sequence": 4, "point": point}]
-        refuse(run, 3020, 2800)
-        self.passes(run, "one-signature-per-slot")
-        hit["reached_us"] = 0  # no request was sent before that
-        self.is_open(run, "fault-hit-conflict")
-        del hit["reached_us"]
-        conflict = refuse(run, 2950, 2800)
-        self.is_open(run, "fault-hit-conflict")
-        hit["reached_us"] = 2_900_000
-        self.passes(run, "one-signature-per-slot")
-        conflict.update(at=2790, end=2910)  # a new request has followed it
-        self.is_open(run, "fault-hit-conflict")
-        run.faults.append(fault("relay", 2500, 1000))
-        self.assertIn("fault-hit-conflict", self.doubts(run))
-
-    def test_requests_may_wait_at_the_survivor_of_a_threshold_probe(self):
-        probe = fault("m2 m3 m4", 5000, 3000, "SIGSTOP", "threshold-enforced")
-        run = behind_gateway(probe, members=4, threshold=2)
-        run.ports = [FIRST_PORT]
-        run.between(7800, 7801, result="signed", end=8060)
-        self.passes(run, "one-signature-per-slot")
-        older = run.between(4550, 4551, result="silent", end=8010)[0]
-        self.is_open(run, "member-did-not-refuse")
-        older.update(result="signed", end=4570)
-        for one in run.requests:
-            if one["result"] == "refused" and one["at"] % 250 == 45:
-                one["at"] -= 30
-        self.is_open(run, "failback-untested")
-
-    def test_a_restarted_member_must_refuse_the_highest_slot_at_its_own_url(self):
-        run = failover(conflicting_slots=True)
-        last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
-        run.ask(4000, digest=run.ask(3010, endpoint=1, **last)["digest"], endpoint=1, **last)
-        self.passes(run, "one-signature-per-slot")  # m2 has stood by, so it forwards nothing
-        run.ask(3700, key={"slot": 1000})
-        self.is_open(run, "member-did-not-refuse")
-        conflict = run.ask(3670, **last)
-        self.is_open(run, "member-did-not-refuse")
-        conflict["key"] = {"slot": 11, "purpose": "conflict"}
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        conflict["end"] = 3710
-        self.is_open(run, "member-did-not-refuse")
-        run.ask(3640, result="refused", key=conflict["key"])  # one refusal is enough
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        lost = run.ask(3620, end=3630, result=ERROR_504, key={"slot": 10})
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        lost["key"]["slot"] = 11
-        self.is_open(run, "member-did-not-refuse")
-
-    def test_a_member_keeps_the_slot_of_a_timeout_when_it_is_killed_again(self):
-        run = failover(conflicting_slots=True)
-        run.faults.append(fault("m1", 5000))
-        last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
-        run.ask(6000, digest=run.ask(3010, endpoint=1, **last)["digest"], endpoint=1, **last)
-        refuse(run, 5010, 16)["endpoint"] = 1
-        lost = run.ask(3700, result=ERROR_504, key={"slot": 1})
-        refuse(run, 5650, 500)
-        run.ask(5700, key={"slot": 1000})
-        self.passes(run, "one-signature-per-slot")
-        lost["key"]["slot"] = 500
-        self.is_open(run, "member-did-not-refuse")
-
-    def test_a_gateway_must_not_leave_a_request_at_a_paused_member(self):
-        run = behind_gateway(fault("m1", 3000, 1000, "SIGSTOP"))
-        refuse(run, 3020, 2800)
-        slow = run.between(3550, 3551, end=3990)[0]
-        self.passes(run, "one-signature-per-slot")
-        for result in ("signed", "silent"):
-            slow.update(end=4010, result=result)
-            self.is_open(run, "member-did-not-refuse")
-        slow["result"] = "refused"
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        slow.update(end=3990, result=ERROR_504)
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        run.between(3800, 3801, end=3995, result=slow["result"])  # no higher slot follows
-        self.is_open(run, "member-did-not-refuse")
-
-    def test_a_paused_member_must_not_sign_what_waited_for_it(self):
-        run = failover(conflicting_slots=True)
-        run.faults = [fault("m1", 3000, signal="SIGSTOP")]
-        last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
-        run.ask(4000, digest=run.ask(3010, endpoint=1, **last)["digest"], endpoint=1, **last)
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-        run.ask(3001, end=3003, **last)  # just before the pause took effect
-        fresh = run.ask(3400, end=3510, key={"slot": 1000})
-        self.is_open(run, "member-did-not-refuse")
-        fresh.update(at=3520, end=3540)
-        run.ask(3010, end=3505, **last)  # it has signed that slot itself
-        self.is_open(run, "member-did-not-refuse")
-        run.ask(3506, end=3510, result="refused", key={"slot": 10, "purpose": "conflict"})
-        self.assertNotIn("member-did-not-refuse", self.doubts(run))
-
-    def test_each_restart_needs_its_own_refusal(self):
-        run, _ = restarted_signer()
-        run.faults.append(fault("m1", 7000))
-        run.between(7000, 7600, result="error")
-        self.is_open(run, "last-slot-not-refused")
-        run.ask(7650, result="refused", key={"slot": 24, "purpose": "conflict"})
-        self.passes(run, "one-signature-per-slot")
+    def test_a_fault_that_meets_a_request_shows_nothing(self):
+        run, _ = self.pair()
+        run.ask(2995, key={"slot": 2995})
+        self.assertEqual(self.kept(run), "waived")
 
 
 class Recovery(Accounts):
@@ -954,23 +633,6 @@ class EarlierRuns(Accounts):
             self.assertEqual("member-did-not-refuse" in self.doubts(run), members == 4)
         refuse(run, 940, 1)["endpoint"] = 1
         self.assertNotIn("member-did-not-refuse", self.doubts(run))
-
-    def test_a_member_may_take_the_lead_back_in_a_later_run(self):
-        run = behind_gateway(fault("m1", 7000))
-        refuse(run, 7020, 6800)
-        self.passes(run, "one-signature-per-slot")
-        refuse(self.after(run, 7, slot=0), 850, 0)
-        run.ask(900, key={"slot": 1, "purpose": "first"})
-        self.is_open(run, "failback-untested")
-        early = ask_ahead(run, 1000, 7500)
-        self.passes(run, "one-signature-per-slot")
-        early[5]["result"] = "error"
-        self.is_open(run, "member-did-not-refuse")
-        early[5]["result"] = "refused"
-        for one in run.requests:
-            if one["result"] == "refused" and one["at"] % 250 == 45 and one["at"] > 7500:
-                one["at"] -= 30
-        self.is_open(run, "failback-untested")
 
     def test_an_earlier_signature_is_verified_too(self):
         run = self.after(killed(), 1004)

@@ -80,7 +80,6 @@ struct Load::State {
   std::deque<std::function<void()>> ready;   // retries and turns of clients that are due
   std::map<std::uint64_t, Tracked*> paused;  // Immediate ones before a retry, longest wait first
   std::uint64_t pauses = 0;
-  bool preparing = false;  // Workload::before_requests() has not called back yet
   std::vector<std::unique_ptr<runtime::Timer>> client_timers;
   std::unique_ptr<runtime::Timer> open_timer;
   std::optional<OpenLoop> turns;
@@ -377,15 +376,11 @@ struct Load::State {
 
   // Called whenever a request may have become due, or possible.
   void send_soon() {
-    if (preparing || closed) return;
+    if (closed) return;
     if (is_turn_due() && !has_room_for_new()) turns->block();
     const bool can_send = (!ready.empty() && has_room()) || (is_turn_due() && has_room_for_new());
     if (!can_send) return watch_schedule();
-    preparing = true;
-    workload.before_requests([this] {
-      preparing = false;
-      if (!closed) send_due();
-    });
+    send_due();
   }
 
   void send_due() {

@@ -142,13 +142,6 @@ QuorumStatus SystemSubject::quorum_status() const {
   return {"parts", static_cast<std::uint32_t>(up), all, all, false};
 }
 
-bool SystemSubject::has_stopping_member() const {
-  return std::ranges::any_of(parts_.members(), [this](const auto& one) {
-    return (one.second.transition != PartVictims::Transition::None || one.second.without_power) &&
-           experiment::is_quorum_member(system_.plan, one.first);
-  });
-}
-
 bool SystemSubject::is_disturbed() const {
   return taps_.holds_for_fault() || parts_.is_recovering();
 }

@@ -36,8 +36,6 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] QuorumStatus quorum_status() const override;
   // A part is down and expected back, or a fault holds a message.
   [[nodiscard]] bool is_disturbed() const;
-  // A member of the quorum has been signalled, and is not yet known to be gone or paused.
-  [[nodiscard]] bool has_stopping_member() const;
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
   [[nodiscard]] Health health() override;
   void revive() override { parts_.revive(); }

@@ -13,8 +13,8 @@
 
 namespace roulette::chaos::workload::signing {
 
-// The cause of a hold (record::OwnDelay): the client sent nothing but conflicts to a restarted
-// signer.
+// The cause of a hold (record::OwnDelay): the client sent nothing but conflicts to a signer
+// that failed them.
 inline constexpr std::string_view kHeldRequests = "requests";
 // Likewise, at every URL: a fault waited for the requests in flight.
 inline constexpr std::string_view kHeldForGap = "gap";

@@ -67,9 +67,9 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   extra_ = &extra;
   if (series_) series_->note_load();
   if (setup_.plan.conflicting_slots)
-    conflicts_.emplace(loop_, digests_, extra, count, setup_.conflict_share);
-  if (conflicts_ && earlier && has_separate_quorums())
-    conflicts_->expect_new_leader(rounds_, milliseconds(setup_.plan.objectives.outage_ms));
+    conflicts_.emplace(loop_, digests_, extra, count, setup_.conflict_share,
+                       milliseconds(setup_.plan.objectives.outage_ms));
+  if (conflicts_ && earlier && has_separate_quorums()) conflicts_->keep_asking();
   return {};
 }
 
@@ -96,64 +96,60 @@ WorkloadLabels SigningWorkload::labels() const {
 
 // ---- requests ----
 
-void SigningWorkload::before_requests(const std::function<void()>& go) {
-  if (!conflicts_) return go();
-  weigh_new_kill();
-  weigh_stopping_members();
-  conflicts_->before_requests(go);
-}
-
-// Null if a fresh request may be sent.
-const char* SigningWorkload::why_kept_back(std::size_t endpoint) {
-  if (wrong_key_) return "a URL has signed with another key";
-  if (!conflicts_) return nullptr;
-  weigh_new_kill();
-  weigh_stopping_members();
-  if (conflicts_->withholds_requests())
-    return "the restarted signer is first asked for its last slot";
-  if (conflicts_->keeps_gap()) return "a fault waits for the requests in flight";
-  // Too few members must be asked for fresh digests, to show that they do not sign them.
-  if (group_state() != GroupState::BelowThreshold && conflicts_->keeps_from_standby(endpoint))
-    return "the standby is first asked for the last slot";
-  // A member that starts or resumes could otherwise take this request first.
-  if (conflicts_->is_unheard(endpoint) && is_member_down(endpoints()[endpoint]))
-    return "its member is down, and is first asked for the last slot";
-  return nullptr;
+// Too few members must be asked for fresh digests, to show that they do not sign them.
+void SigningWorkload::let_survivors_be_asked() {
+  if (conflicts_)
+    conflicts_->let_pass(group_state() == GroupState::BelowThreshold && !is_restarting_);
 }
 
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
-  const char* const kept_back = request.is_conflict ? nullptr : why_kept_back(endpoint);
-  if (series_ && kept_back == nullptr)
-    done = [this, endpoint, request, next = std::move(done)](const Result<Answer>& answer) {
+  if (!request.is_conflict && !unsigned_since_) unsigned_since_ = loop_.now();
+  if (!request.is_conflict && (wrong_key_ || keeps_gap())) {
+    const char* const why = wrong_key_ ? "a URL has signed with another key"
+                                       : "a fault waits for the requests in flight";
+    return loop_.post([why, done = std::move(done)] { done(not_sent_error(why)); });
+  }
+  if (series_)
+    done = [this, request, next = std::move(done)](const Result<Answer>& answer) {
       if (series_ && answer.ok())
         series_->note(request, record::unflatten<SigningResult>(answer->result));
-      if (series_ && !request.is_conflict) series_->note_answer(endpoint, answer);
       next(answer);
     };
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
-  if (!unsigned_since_) unsigned_since_ = sent;
-  if (kept_back != nullptr)
-    return loop_.post([kept_back, done = std::move(done)] { done(not_sent_error(kept_back)); });
   if (series_ && request.slot) series_->reserve(*request.slot);
-  if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
   ++requests_in_flight_;
-  if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
-  signer().submit(endpoint, operation,
-                  [this, endpoint, sent, slot = request.slot, request,
-                   done = std::move(done)](const Result<Answer>& answer) {
-                    --requests_in_flight_;
-                    const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
-                    if (is_signed && slot) digests_.note_signed(*slot);
-                    if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
-                    recovery_.note_ended(sent, is_signed);
-                    if (is_signed) rounds_.note_signed(endpoint, sent);
-                    if (is_signed) note_signature(sent);
-                    if (is_signed) verify(request, *answer);
-                    if (is_signed) verify_endpoint(endpoint, request, *answer);
-                    done(answer);
-                  });
+  if (setup_.tracks_successes) first_sent_.emplace(request.digest, sent);
+  send_fresh(endpoint, operation,
+             [this, endpoint, sent, slot = request.slot, request,
+              done = std::move(done)](const Result<Answer>& answer) {
+               --requests_in_flight_;
+               const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
+               if (is_signed && slot) digests_.note_signed(*slot);
+               if (conflicts_ && slot)
+                 conflicts_->note_answer(endpoint, *slot, sent, answer, is_disturbed());
+               recovery_.note_ended(sent, is_signed);
+               if (is_signed) rounds_.note_signed(endpoint, sent);
+               if (is_signed) note_signature(sent);
+               if (is_signed) verify(request, *answer);
+               if (is_signed) verify_endpoint(endpoint, request, *answer);
+               done(answer);
+             });
+}
+
+void SigningWorkload::send_fresh(std::size_t endpoint, const Operation& operation, Answered done) {
+  const auto go = [this, endpoint, operation, done = std::move(done)](bool may_send) {
+    if (!may_send)
+      return loop_.post([done] { done(not_sent_error("the URL failed the conflict before it")); });
+    signer().submit(endpoint, operation, [this, endpoint, done](const Result<Answer>& answer) {
+      if (series_) series_->note_answer(endpoint, answer);
+      done(answer);
+    });
+  };
+  const std::optional<std::int64_t> slot = request_of(operation.payload).slot;
+  let_survivors_be_asked();
+  conflicts_&& slot ? conflicts_->ask_first(endpoint, *slot, go) : go(true);
 }
 
 void SigningWorkload::query(std::size_t endpoint, const std::string& key, const std::string& id,
@@ -212,15 +208,14 @@ bool SigningWorkload::has_separate_quorums() const {
 }
 
 bool SigningWorkload::delays_fault() {
-  return conflicts_ && has_separate_quorums() &&
-         conflicts_->awaits_gap(milliseconds(setup_.plan.objectives.outage_ms / 4));
+  return conflicts_ && conflicts_->awaits_gap();
 }
 
 void SigningWorkload::note_fault() {
   if (series_) series_->note_fault();
   if (conflicts_) conflicts_->note_fault();
-  if (conflicts_ && has_separate_quorums())
-    conflicts_->hold_standbys(milliseconds(setup_.plan.objectives.outage_ms));
+  if (conflicts_ && has_separate_quorums()) conflicts_->keep_asking();
+  is_restarting_ = false;
   note_change();
 }
 
@@ -228,50 +223,11 @@ void SigningWorkload::note_change() {
   changed_at_ = last_change_ = loop_.now();
   rounds_.note_change(last_change_);
   recovery_.note_change(last_change_);
-  if (!conflicts_) return;
-  conflicts_->note_change();
-  // The other half of the objective is left for the signature.
-  if (quorum().up > survivors_)
-    conflicts_->note_member_back(milliseconds(setup_.plan.objectives.outage_ms / 2));
-}
-
-void SigningWorkload::note_kill() {
-  note_change();
-  has_new_kill_ = true;
-}
-
-// Until a member is gone, a refusal may be its own. A stop that takes long is not waited for.
-void SigningWorkload::weigh_stopping_members() {
-  if (!conflicts_ || !has_separate_quorums()) return;
-  const bool is_stopping = has_stopping_member();
-  if (!std::exchange(was_stopping_, is_stopping) && !is_stopping) return;
-  const Duration limit = milliseconds(setup_.plan.objectives.outage_ms);
-  for (std::size_t i = 0; i < endpoints().size(); ++i) {
-    const bool is_down = is_member_down(endpoints()[i]);
-    if (is_down) conflicts_->note_stopping(i);
-    if (is_down && endpoints().size() > 1) continue;
-    StandbyHold& hold = conflicts_->standby_hold(i);
-    if (is_stopping)
-      hold.ignore_conflicts_until(last_change_ + Duration{limit.us / 2});
-    else
-      hold.note_gone(loop_.now(), limit);
-  }
-}
-
-// Survivors get fresh digests until the restart, because they must not sign them.
-void SigningWorkload::weigh_new_kill() {
-  if (!std::exchange(has_new_kill_, false) || !conflicts_) return;
-  const targets::QuorumStatus members = quorum();
-  if (members.up >= members.needed || members.all - members.up < members.needed) return;
-  survivors_ = members.up;
-  awaits_restart_ = survivors_ > 0;
-  if (!awaits_restart_) conflicts_->withhold(rounds_);
+  if (conflicts_) conflicts_->note_change();
 }
 
 void SigningWorkload::note_restart() {
-  weigh_new_kill();
-  if (std::exchange(awaits_restart_, false) && conflicts_ && quorum().up <= survivors_)
-    conflicts_->withhold(rounds_);
+  is_restarting_ = true;
 }
 
 std::vector<record::OwnDelay> SigningWorkload::take_holds() {
@@ -279,19 +235,12 @@ std::vector<record::OwnDelay> SigningWorkload::take_holds() {
 }
 
 void SigningWorkload::tick() {
-  weigh_new_kill();
-  weigh_stopping_members();
-  if (conflicts_ && has_separate_quorums()) {
-    for (std::size_t i = 0; i < endpoints().size(); ++i) {
-      if (is_member_down(endpoints()[i])) conflicts_->note_member_down(i);
-    }
-    if (group_state() == GroupState::BelowThreshold) conflicts_->end_holds();
-  }
+  let_survivors_be_asked();
   if (const std::uint64_t fresh = digests_.fresh_count() - digests_seen_; fresh > 0)
     pace_.note_requests(fresh, loop_.now() - kTick);
   digests_seen_ = digests_.fresh_count();
-  if (needs_heartbeat()) send_heartbeat(0);
-  ask_each_endpoint();
+  if (!keeps_gap() && needs_heartbeat()) send_heartbeat(0);
+  if (!keeps_gap()) ask_each_endpoint();
   if (conflicts_) conflicts_->send_queued();
   tick_.arm(loop_.now() + kTick);
 }
@@ -308,18 +257,15 @@ bool SigningWorkload::needs_heartbeat() const {
 void SigningWorkload::send_heartbeat(std::size_t tried) {
   pace_.note_heartbeat(loop_.now());
   ++heartbeats_in_flight_;
-  before_requests([this, tried] {
-    const std::size_t count = endpoints().size();
-    ++digests_seen_;
-    extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
-                      [this, tried, count](const Result<Answer>& answer) {
-                        --heartbeats_in_flight_;
-                        if (!answer.ok() && answer.error().not_sent) pace_.note_not_sent();
-                        const bool failed =
-                            !answer.ok() || answer->outcome != ReplyOutcome::Accepted;
-                        if (failed && tried + 1 < count) send_heartbeat(tried + 1);
-                      });
-  });
+  const std::size_t count = endpoints().size();
+  ++digests_seen_;
+  extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
+                    [this, tried, count](const Result<Answer>& answer) {
+                      --heartbeats_in_flight_;
+                      if (!answer.ok() && answer.error().not_sent) pace_.note_not_sent();
+                      const bool failed = !answer.ok() || answer->outcome != ReplyOutcome::Accepted;
+                      if (failed && tried + 1 < count) send_heartbeat(tried + 1);
+                    });
 }
 
 GroupState SigningWorkload::group_state() const {
@@ -333,11 +279,9 @@ void SigningWorkload::ask_each_endpoint() {
   const GroupState group = group_state();
   const char* const purpose = group == GroupState::Whole ? "check" : "heartbeat";
   for (const std::size_t endpoint : rounds_.take_due(group, loop_.now())) {
-    before_requests([this, endpoint, purpose] {
-      ++digests_seen_;
-      extra_->send_once(endpoint, {"", digests_.extra(purpose)},
-                        [this, endpoint](const Result<Answer>&) { rounds_.note_ended(endpoint); });
-    });
+    ++digests_seen_;
+    extra_->send_once(endpoint, {"", digests_.extra(purpose)},
+                      [this, endpoint](const Result<Answer>&) { rounds_.note_ended(endpoint); });
   }
 }
 

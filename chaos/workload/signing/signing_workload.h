@@ -35,7 +35,7 @@ struct SigningWorkloadSetup {
   std::optional<std::int64_t> first_slot;  // nothing: requests have no slot
   double conflict_share = 0;
   std::uint64_t seed = 0;
-  bool in_sequence = false;  // outcomes() is needed
+  bool tracks_successes = false;  // for outcomes(), which a sequence and a probe need
   std::string run_dir = {};
   Duration longest_start = {};  // of a part, if the file sets one
 };
@@ -54,7 +54,7 @@ class SigningWorkload : public Workload, private Client {
   Duration answer_limit() const override;
   std::uint64_t seed() const override { return setup_.seed; }
   Duration longest_retry() const override;
-  void before_requests(const std::function<void()>& go) override;
+  bool admit() override { return Workload::admit() && !keeps_gap(); }
   Outcomes outcomes() override;
   bool needs_more_load() override;
   bool delays_fault() override;
@@ -78,16 +78,10 @@ class SigningWorkload : public Workload, private Client {
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
   [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
-  // A member has been signalled, and may still answer.
-  [[nodiscard]] virtual bool has_stopping_member() const = 0;
-  // The endpoint of this name is a member's own URL, and that member is down.
-  [[nodiscard]] virtual bool is_member_down(const std::string& endpoint) const = 0;
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.
   void note_change();
-  // A part has been sent a signal that ends it.
-  void note_kill();
   // A part that was ended is about to run again.
   void note_restart();
   // Compares this run with the earlier ones of its series, if it has one: see
@@ -103,9 +97,9 @@ class SigningWorkload : public Workload, private Client {
   void note_signature(Instant sent);
   void verify(const SigningRequest& request, const Answer& answer);
   void verify_endpoint(std::size_t endpoint, const SigningRequest& request, const Answer& answer);
-  void weigh_new_kill();
-  void weigh_stopping_members();
-  [[nodiscard]] const char* why_kept_back(std::size_t endpoint);
+  void send_fresh(std::size_t endpoint, const Operation& operation, Answered done);
+  void let_survivors_be_asked();
+  [[nodiscard]] bool keeps_gap() const { return conflicts_ && conflicts_->keeps_gap(); }
   [[nodiscard]] bool has_separate_quorums() const;
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
@@ -123,7 +117,8 @@ class SigningWorkload : public Workload, private Client {
   std::optional<Instant> changed_at_;      // until a request that was sent later is signed
   std::optional<Instant> unsigned_since_;  // the first request after the latest signature
   std::optional<Instant> ending_since_;
-  std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
+  std::map<Hash32, Instant>
+      first_sent_;  // if successes are tracked: of each digest, until it is signed
   std::set<std::size_t> verified_endpoints_;
   std::optional<std::string> wrong_key_;
   Outcomes outcomes_;
@@ -132,10 +127,7 @@ class SigningWorkload : public Workload, private Client {
                          milliseconds(setup_.plan.objectives.outage_ms)};
   RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms)};
   std::optional<SeriesMemory> series_;
-  std::uint32_t survivors_ = 0;     // members that were up after the last kill that took a quorum
-  bool awaits_restart_ = false;     // of that quorum, if there are survivors
-  bool has_new_kill_ = false;       // quorum() shows it only after note_kill() has returned
-  bool was_stopping_ = false;       // a member, when that was last looked at
+  bool is_restarting_ = false;      // a part, since the last fault
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};
   std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;

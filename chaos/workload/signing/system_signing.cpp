@@ -19,7 +19,6 @@
 #include "chaos/workload/signing/signer_client.h"
 #include "chaos/workload/signing/signing_watch.h"
 #include "chaos/workload/signing/signing_workload.h"
-#include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -73,8 +72,6 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     return {};
   }
   void begin() override {
-    const auto terms = json::parse(experiment::terms_json(system_.plan()));
-    endpoint_members_ = terms.value("endpoint_members", endpoint_members_);
     SigningWorkload::begin();
     system_.allow_faults();
   }
@@ -93,7 +90,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   // ---- FaultObserver
   std::string why_no_faults() const override { return "no signature verified under the test key"; }
   void before_fault() override { note_fault(); }
-  void after_signal() override { note_kill(); }
+  void after_signal() override { note_change(); }
   void before_restart() override { note_restart(); }
   void recovered() override { note_change(); }
   void record(const record::TapMessage& message) override {
@@ -118,22 +115,13 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   }
   workload::Client& signer() const override { return *signer_; }
   bool is_disturbed() const override { return system_.is_disturbed(); }
-  bool has_stopping_member() const override { return system_.has_stopping_member(); }
   targets::QuorumStatus quorum() const override { return system_.quorum_status(); }
-  bool is_member_down(const std::string& endpoint) const override {
-    const auto own = endpoint_members_.find(endpoint);
-    return own != endpoint_members_.end() &&
-           std::ranges::any_of(own->second, [this](const std::string& member) {
-             return !system_.victims().serving(targets::victim_named(member));
-           });
-  }
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
   record::RecordWriter taps_;
   std::unique_ptr<SignerClient> signer_;
   std::string series_folder_;
-  std::map<std::string, std::vector<std::string>> endpoint_members_;  // as the judge has them
   bool exported_ = false;
 };
 
@@ -155,7 +143,9 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context) {
           first_slot,
           experiment.workload.conflict_share,
           std::hash<std::string>()(run_id),
-          experiment.sequence.has_value(),
+          experiment.sequence ||
+              std::ranges::any_of(experiment.faults,
+                                  [](const auto& rule) { return !rule.probe.empty(); }),
           context.run_dir,
           seconds(experiment::longest_start_s(experiment.system->parts))};
 }

@@ -150,10 +150,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                            "refusal-without-control", "return-not-watched"};
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
-  out.harmless_doubts = {"failback-untested",
-                         "fault-hit-conflict",
-                         "floor-signed",
-                         "last-slot-not-refused",
+  out.harmless_doubts = {"floor-signed",
                          "load-fell-behind",
                          "member-did-not-refuse",
                          "member-still-waiting",
@@ -163,9 +160,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "nothing-fresh-reached-signer",
                          "p99-unmeasured",
                          "probe-shorter-than-signing",
-                         "request-crossed-takeover",
                          "slow-while-observed",
-                         "standby-did-not-refuse",
                          "success-unmeasured",
                          "threshold-endpoint-unknown",
                          "too-few-signatures"};

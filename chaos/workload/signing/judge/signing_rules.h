@@ -77,26 +77,6 @@ void find_earliest_slot_reuse(const SigningHistory& history, judge::InvariantRes
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
 [[nodiscard]] judge::Finding slot_signed_twice(const SigningHistory& history, std::int64_t slot,
                                                const SignRequest& first, const SignRequest& again);
-// Whether the run began with a conflict for the highest slot of the run before it in a series.
-[[nodiscard]] bool follows_signed_slot(const SigningHistory& history);
-
-// ---- takeover_rule.cpp ----
-// Whether two quorums need not share a member.
-[[nodiscard]] bool has_separate_quorums(const SigningHistory& history);
-// A doubt if a standby that needs no member of the leader's quorum signed before it had refused the
-// last slot.
-void check_takeovers(const SigningHistory& history, judge::Findings& findings);
-// The URLs that answered in this time, and signed nothing.
-[[nodiscard]] std::set<std::string> standbys_in(const SigningHistory& history,
-                                                const judge::Interval& time);
-// Whether it failed by a timeout, so that a gateway or a queue may still deliver it. A prompt error
-// during `stop`, from the signal until the victims were gone, or just after it, is that fault's.
-[[nodiscard]] bool may_be_queued(const SignRequest& request, const judge::Interval& stop);
-
-// ---- failback_rule.cpp ----
-// A doubt if a member that has returned, in this run or an earlier one of its series, may have led
-// again without getting a conflict first.
-[[nodiscard]] std::optional<judge::Finding> failback_doubt(const SigningHistory& history);
 
 // ---- earlier_runs.cpp ----
 // Violations for what this run shares with an earlier one of its exploration or canary.

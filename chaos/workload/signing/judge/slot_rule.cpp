@@ -1,19 +1,17 @@
 // The invariant `one-signature-per-slot`: see signing_rules.h.
 //
-// Invariant: after a restart of enough members to sign by themselves, a refusal counts only if it
-// was for the last slot, and came before any new signature. A signer that has forgotten everything
-// refuses an old slot too, once it has signed a higher one. Each URL that signs again needs one.
+// Invariant: a signer that has forgotten everything refuses an old slot too, once it has signed a
+// higher one. So a fault shows that the slots were kept only if it met no request, and the new
+// slots after it waited for a refusal of the last one at their URL (slot_conflicts.h).
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/judge/fault_proof.h"
-#include "chaos/judge/own_system.h"
-#include "chaos/workload/signing/judge/first_attempts.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
 namespace roulette::chaos::workload::signing {
@@ -22,6 +20,20 @@ namespace {
 using SignedSlots = std::map<std::int64_t, const Digest*>;  // the first digest of each
 
 constexpr char kSlotMemoryClaim[] = "slots-kept-by-every-member";
+constexpr char kSlotsAcrossFaultsClaim[] = "slots-kept-across-faults";
+constexpr int kGatewayTimeout = 504;
+constexpr std::int64_t kShortestTimeoutUs = 1'000'000;  // a quicker error is taken as final
+
+// Whether two quorums need not share a member.
+bool has_separate_quorums(const SigningHistory& history) {
+  return history.plan().quorum.threshold <= history.plan().quorum.parts.size() / 2;
+}
+
+// Whether the run began with a conflict for the highest slot of the run before it in a series.
+bool follows_signed_slot(const SigningHistory& history) {
+  return history.series.compared > 0 && !history.requests.empty() &&
+         history.digests[history.requests.front().digest].purpose == "conflict";
+}
 
 bool kills_member(const SigningHistory& history, const judge::FaultRecord& fault) {
   return fault.counts() && takes_part_down(fault) && !judge::keeps_running(fault) &&
@@ -69,179 +81,119 @@ SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
   return out;
 }
 
-// The members that one fault killed, or several that overlap, and that came back.
-struct MemberRestart {
-  std::uint64_t fault_id = 0;  // the last one
-  std::set<std::string> members;
-  std::int64_t first_sent_us = judge::kForever, first_gone_us = judge::kForever;
-  std::int64_t gone_us = 0;                   // all of them
-  std::int64_t started_us = judge::kForever;  // the first of them, at the earliest
-  std::int64_t ready_us = judge::kForever;    // the first of them
-  std::int64_t until_us = judge::kForever;    // a member that signing did not wait for is started
+// Faults that overlap, other than probes.
+struct Change {
+  judge::Interval time;
+  std::int64_t next_us = judge::kForever;  // when the next fault came
+  std::uint64_t fault_id = 0;
+  std::set<std::string> down = {}, restarted = {};  // members
+  std::int64_t restarted_us = judge::kForever;      // the first of them
+  bool has_procedure = false, is_at_point = false;
 };
-using MemberRestarts = std::vector<MemberRestart>;
 
-// In the order of time. A probe is left out, because requests wait at its survivors.
-MemberRestarts restarts_by_fault(const SigningHistory& history) {
-  std::map<std::uint64_t, MemberRestart> by_id;
+// Those after which the signer may sign without a member that still knows the slots.
+std::vector<Change> changes_of(const SigningHistory& history) {
+  const QuorumPlan& quorum = history.plan().quorum;
+  std::vector<Change> out;
+  for (const judge::Interval& time : fault_times(history)) {
+    if (!out.empty()) out.back().next_us = time.from;
+    out.push_back({time});
+  }
   for (const judge::FaultRecord& fault : history.faults) {
-    if (!kills_member(history, fault) || !fault.probe.empty() || !fault.ready_us) continue;
-    const std::int64_t gone_us = fault.reaped_us.value_or(fault.sent_us);
-    const bool is_own = judge::part_named(history, fault.victim)->is_started_by_run();
-    MemberRestart& restart = by_id[fault.fault_id];
-    restart.fault_id = fault.fault_id;
-    restart.members.insert(fault.victim);
-    restart.first_sent_us = std::min(restart.first_sent_us, fault.sent_us);
-    restart.first_gone_us = std::min(restart.first_gone_us, gone_us);
-    restart.gone_us = std::max(restart.gone_us, gone_us);
-    restart.started_us =
-        std::min(restart.started_us, is_own ? fault.restarted_us.value_or(gone_us) : gone_us);
-    restart.ready_us = std::min(restart.ready_us, *fault.ready_us);
+    const auto change = std::ranges::lower_bound(out, fault.sent_us, {},
+                                                 [](const Change& one) { return one.time.to; });
+    if (!fault.counts() || !fault.probe.empty() || change == out.end()) continue;
+    const std::string part = history.part_of(fault.victim);
+    change->fault_id = fault.fault_id;
+    change->has_procedure = change->has_procedure || fault.signal == "procedure";
+    change->is_at_point = change->is_at_point || fault.has_hit;
+    if (takes_part_down(fault) && is_member(quorum, part)) change->down.insert(part);
+    if (!kills_member(history, fault) || !fault.ready_us) continue;
+    change->restarted.insert(part);
+    change->restarted_us =
+        std::min(change->restarted_us, fault.restarted_us.value_or(*fault.ready_us));
   }
-  MemberRestarts out;
-  for (const auto& [id, restart] : by_id) out.push_back(restart);
-  std::ranges::stable_sort(out, {}, &MemberRestart::first_gone_us);
+  std::erase_if(out, [&](const Change& one) {
+    return !one.has_procedure && one.restarted.size() < quorum.threshold &&
+           (one.down.empty() || !has_separate_quorums(history));
+  });
   return out;
 }
 
-// Each largest set of several faults whose victims were down at the same time.
-std::vector<MemberRestarts> overlapping_restarts(const MemberRestarts& by_fault) {
-  std::vector<MemberRestarts> out;
-  MemberRestarts down;
-  for (const MemberRestart& next : by_fault) {
-    const auto is_back = [&](const auto& one) { return one.ready_us <= next.first_gone_us; };
-    if (down.size() > 1 && std::ranges::any_of(down, is_back)) out.push_back(down);
-    std::erase_if(down, is_back);
-    down.push_back(next);
-  }
-  if (down.size() > 1) out.push_back(down);
-  return out;
-}
-
-// The requests that got a slot signed, in the order in which they were sent.
-class SlotProgress {
+// What the requests show at a time, which must not decrease.
+class LastSlot {
  public:
-  explicit SlotProgress(const SigningHistory& history) : history_(history) {
-    for (const SignRequest& request : history.requests) {
-      const std::optional<std::int64_t>& slot = history.digests[request.digest].slot;
-      if (!request.valid || !slot) continue;
-      const Step before = steps_.empty() ? Step{} : steps_.back();
-      steps_.push_back({request.invoked_us, std::max(before.latest_answer_us, request.answered_us),
-                        std::max(before.highest_slot, *slot)});
-    }
-  }
+  explicit LastSlot(const SigningHistory& history) : history_(history) {}
 
-  // Without the members that were started only after signing had resumed: nobody could ask them.
-  [[nodiscard]] MemberRestart as_one_restart(const MemberRestarts& overlapping) const {
-    MemberRestart out;
-    out.fault_id = overlapping.back().fault_id;
-    out.started_us =
-        std::max(std::ranges::min(overlapping, {}, &MemberRestart::started_us).started_us,
-                 overlapping.back().first_gone_us);
-    const auto next = std::ranges::lower_bound(steps_, out.started_us, {}, &Step::latest_answer_us);
-    for (const MemberRestart& one : overlapping) {
-      if (next != steps_.end() && one.started_us > next->latest_answer_us) {
-        out.until_us = std::min(out.until_us, one.started_us);
+  // The highest signed slot. Nothing while a request for it or a later one may still arrive.
+  [[nodiscard]] std::optional<std::int64_t> settled_at(std::int64_t t_us) {
+    for (const SignRequest& request : history_.sent_in({std::exchange(now_us_, t_us), t_us})) {
+      const Digest& digest = history_.digests[request.digest];
+      if (request.valid) signed_ = std::max(signed_, digest.slot);
+      if (digest.purpose == "conflict" || request.not_sent || request.outcome == "refused")
         continue;
-      }
-      out.members.insert(one.members.begin(), one.members.end());
-      out.first_sent_us = std::min(out.first_sent_us, one.first_sent_us);
-      out.gone_us = std::max(out.gone_us, one.gone_us);
-      out.ready_us = std::min(out.ready_us, one.ready_us);
+      const bool timed_out =
+          !request.valid && (request.status == kGatewayTimeout ||
+                             request.answered_us - request.invoked_us >= kShortestTimeoutUs);
+      if (timed_out || request.answered_us > t_us) open_ = std::max(open_, digest.slot);
     }
-    return out;
-  }
-
-  // A signer that is still starting may refuse everything, and so may a gateway in front of it.
-  [[nodiscard]] bool is_remembered_after(const MemberRestart& restart) const {
-    const auto next =
-        std::ranges::lower_bound(steps_, restart.started_us, {}, &Step::latest_answer_us);
-    if (next == steps_.begin()) return false;
-    const std::int64_t last_slot = std::prev(next)->highest_slot;
-    const std::int64_t moved_on_us = next == steps_.end() ? judge::kForever : next->sent_us;
-    std::int64_t from_us = restart.started_us;
-    std::map<std::string, std::int64_t> refused_us;  // by endpoint
-    for (const SignRequest& request : history_.sent_in({restart.gone_us, moved_on_us})) {
-      const Digest& digest = history_.digests[request.digest];
-      if (request.outcome != "refused" || request.answered_us > moved_on_us) continue;
-      const bool may_be_gateway =
-          request.status >= 502 && request.status <= 504 && request.answered_us < restart.ready_us;
-      if (digest.slot > last_slot && digest.purpose != "conflict") {
-        from_us = std::max(from_us, request.invoked_us);
-      } else if (digest.slot == last_slot && digest.purpose == "conflict" && !may_be_gateway) {
-        std::int64_t& latest_us = refused_us[request.coordinator.str()];
-        latest_us = std::max(latest_us, request.answered_us);
-      }
-    }
-    std::erase_if(refused_us, [&](const auto& one) { return one.second < from_us; });
-    return !refused_us.empty() && std::ranges::all_of(history_.signed_us, [&](const auto& one) {
-      return refused_us.contains(one.first) || !signs_after(restart, one.first);
-    });
-  }
-
-  // A request for the last slot or a later one, which a gateway may have kept for the restarted
-  // members. One at a member's own URL died with that member. Null if there is none.
-  [[nodiscard]] const SignRequest* queued_across(const MemberRestart& restart) const {
-    const auto next =
-        std::ranges::lower_bound(steps_, restart.started_us, {}, &Step::latest_answer_us);
-    if (next == steps_.begin()) return nullptr;
-    const std::int64_t last_slot = std::prev(next)->highest_slot;
-    const std::int64_t from_us = rising_slots_.lower_bound(last_slot)->second;
-    for (const SignRequest& request : history_.sent_in({from_us, restart.gone_us})) {
-      const Digest& digest = history_.digests[request.digest];
-      if (digest.purpose != "conflict" && digest.slot >= last_slot &&
-          !history_.endpoint_members.contains(request.coordinator.str()) &&
-          may_be_queued(request, {restart.first_sent_us, restart.gone_us}))
-        return &request;
-    }
-    return nullptr;
+    return open_ < signed_ ? signed_ : std::nullopt;
   }
 
  private:
-  struct Step {
-    std::int64_t sent_us = 0;
-    std::int64_t latest_answer_us = 0, highest_slot = INT64_MIN;  // of the steps so far
-  };
-
-  // Before the next fault.
-  [[nodiscard]] bool signs_after(const MemberRestart& restart, const std::string& endpoint) const {
-    const auto next =
-        std::ranges::upper_bound(faults_, restart.gone_us, {}, &judge::Interval::from);
-    const std::int64_t until_us =
-        std::min(restart.until_us, next == faults_.end() ? judge::kForever : next->from);
-    return history_.last_signature_at(endpoint, until_us) >= restart.started_us;
-  }
-
   const SigningHistory& history_;
-  const std::vector<judge::Interval> faults_ = fault_times(history_);
-  const std::map<std::int64_t, std::int64_t> rising_slots_ = rising_slots(history_);
-  std::vector<Step> steps_;
+  std::int64_t now_us_ = 0;
+  std::optional<std::int64_t> signed_, open_;
 };
 
-// Returns how many restarts of all members showed that the slots were kept.
-std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& findings) {
-  const SlotProgress progress(history);
+// Whether each signature that could cover a loss had waited for a refusal at its URL.
+bool asked_first(const SigningHistory& history, const Change& change, std::int64_t last_slot) {
   const QuorumPlan& quorum = history.plan().quorum;
-  MemberRestarts restarts = restarts_by_fault(history);
-  for (const MemberRestarts& overlapping : overlapping_restarts(restarts))
-    restarts.push_back(progress.as_one_restart(overlapping));
-  std::uint64_t of_all = 0;
-  for (const MemberRestart& restart : restarts) {
-    // Nothing could be signed without these members, and they need no others.
-    const std::size_t killed = restart.members.size();
-    if (killed < quorum.threshold || quorum.parts.size() - killed >= quorum.threshold) continue;
-    if (!progress.is_remembered_after(restart)) {
-      findings.inconclusive({"last-slot-not-refused", {{"fault", restart.fault_id}}});
-      break;
-    }
-    if (killed < quorum.parts.size()) continue;
-    if (const SignRequest* queued = progress.queued_across(restart)) {
-      findings.inconclusive(
-          {"request-crossed-takeover", {{"endpoint", queued->coordinator.str()}}});
-      break;
-    }
-    ++of_all;
+  const std::size_t survivors = quorum.parts.size() - change.down.size();
+  const auto requests = history.sent_in({change.time.from, change.next_us});
+  std::map<std::string, std::set<std::int64_t>> refused_us;  // by URL
+  for (const SignRequest& request : requests) {
+    const Digest& digest = history.digests[request.digest];
+    if (digest.purpose == "conflict" && request.outcome == "refused" && digest.slot >= last_slot)
+      refused_us[request.coordinator.str()].insert(request.answered_us);
   }
+  std::set<std::string> settled;  // URLs that have signed since the change was over
+  for (const SignRequest& request : requests) {
+    const std::string url = request.coordinator.str();
+    if (!request.valid || request.answered_us >= change.next_us || settled.contains(url)) continue;
+    // Too few members get new slots without a conflict, and may keep them for the others.
+    if (survivors > 0 && survivors < quorum.threshold && request.invoked_us < change.restarted_us &&
+        request.answered_us > change.restarted_us)
+      return false;
+    const auto refusal = refused_us[url].lower_bound(request.invoked_us);
+    if (refusal == refused_us[url].end() || *refusal > request.answered_us) return false;
+    if (request.invoked_us > change.time.to && !has_separate_quorums(history)) settled.insert(url);
+  }
+  return !refused_us.empty() && std::ranges::any_of(requests, &SignRequest::valid);
+}
+
+// Returns how many restarts of all members showed that the slots were kept.
+std::uint64_t check_changes(const SigningJudgement& judged) {
+  const SigningHistory& history = judged.history;
+  LastSlot last(history);
+  std::uint64_t shown = 0, of_all = 0;
+  std::optional<judge::Finding> untested;
+  for (const Change& change : changes_of(history)) {
+    const std::optional<std::int64_t> slot = last.settled_at(change.time.from);
+    if (!slot || change.is_at_point) {
+      if (!untested) untested = judge::Finding("fault-met-request", {{"fault", change.fault_id}});
+    } else if (!asked_first(history, change, *slot)) {
+      if (!untested)
+        untested = judge::Finding("last-slot-not-refused", {{"fault", change.fault_id}});
+    } else {
+      ++shown;
+      if (change.restarted.size() == history.plan().quorum.parts.size()) ++of_all;
+    }
+  }
+  if (untested)
+    judged.waive(kSlotsAcrossFaultsClaim, "faults", *untested);
+  else if (shown > 0)
+    judged.out.state(judge::Claim::shown(kSlotsAcrossFaultsClaim, shown));
   return of_all;
 }
 
@@ -286,11 +238,6 @@ judge::Finding slot_signed_twice(const SigningHistory& history, std::int64_t slo
            {"at", history.ref(again.answer_at)}}};
 }
 
-bool follows_signed_slot(const SigningHistory& history) {
-  return history.series.compared > 0 && !history.requests.empty() &&
-         history.digests[history.requests.front().digest].purpose == "conflict";
-}
-
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   const SignedSlots first_signed = signed_slots(judged, findings);
@@ -313,8 +260,7 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
   if (const auto doubt = earlier_slot_doubt(history)) findings.inconclusive(*doubt);
-  check_takeovers(history, findings);
-  if (const std::uint64_t shown = check_restarts(history, findings))
+  if (const std::uint64_t shown = check_changes(judged))
     judged.out.state(judge::Claim::shown(kSlotMemoryClaim, shown));
   else if (killed && history.plan().quorum.parts.size() > 1)
     judged.waive(kSlotMemoryClaim, "faults", judge::Finding("slot-memory-shared"));

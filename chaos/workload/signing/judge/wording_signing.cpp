@@ -225,43 +225,11 @@ std::span<const judge::Wording> signing_wording() {
        "may decline everything",
        "Read that member's log. List only URLs that sign while a quorum is up. If only a leader "
        "signs, list a gateway that finds it, and set `member_error`."},
-      {"standby-did-not-refuse",
-       "a standby at {endpoint} may have taken over, and signed before it had refused the last "
-       "slot for another digest, so it may not know which slots are used",
-       "The run waits `outage_ms` after a fault for that refusal. Let the "
-       "standby answer with an error until it can refuse a slot at once."},
       {"member-did-not-refuse",
-       "after a member's return or an earlier run, {endpoint} may have signed without first "
-       "refusing the highest slot for another digest, so a member may lead without knowing which "
-       "slots are used",
+       "after an earlier run, {endpoint} signed without first refusing the highest slot for "
+       "another digest, so a member may lead without knowing which slots are used",
        "Repeat the run: a member may have begun to lead just after it had failed a conflict. Let "
-       "a gateway send requests only to members that sign. If requests waited at a member that was "
-       "paused or cut off, kill it instead. If a request timed out without a pause or a cut, raise "
-       "its `timeout_ms` or the gateway's timeout."},
-      {"failback-untested",
-       "for {percent} % of the time after a member's return or an earlier run, a new leader would "
-       "have got a new slot before a conflict; the limit is 10 %",
-       "Lower `rate_per_s` or `clients`, so that the refusal of a conflict takes less than a tenth "
-       "of the time between two requests. Refusals that often take 40 ms longer than the "
-       "fastest one can also cause this."},
-      {"fault-hit-conflict",
-       "fault {fault} reached its point during or just after a conflict, so it may have "
-       "interrupted a "
-       "refusal and no signature",
-       "Use `at_ms` instead of a point. To interrupt signatures, use a second file without "
-       "`conflicting_slots`."},
-      {"request-crossed-takeover",
-       "a request at {endpoint} was in flight or had timed out at the fault, and a standby or a "
-       "restarted member may have signed it. Its later refusals then do not show that it knew "
-       "which slots were used",
-       "Inject the fault between two requests: use `at_ms` instead of a point, do not overlap it "
-       "with another fault, or lower "
-       "`rate_per_s`. If the victim stops slowly, raise `outage_ms` above twice that time."},
-      {"last-slot-not-refused",
-       "after fault {fault}, the signer signed a new slot before each URL had refused its last one "
-       "for another digest, so it may have forgotten every slot",
-       "The run waits for that refusal for half of `outage_ms`. Raise `outage_ms`, report ready "
-       "only when requests are answered, and let no gateway retry requests."},
+       "a gateway send requests only to members that sign."},
       {"more-slots-refused-after-recovery",
        "after the recovery, {failed} of {of#new slot} were not signed although they were sent well "
        "before the next one; before the first fault, {failed_before} of {of_before}",
@@ -363,6 +331,16 @@ std::span<const judge::Wording> signing_wording() {
        "failover was not shown, because nothing was signed without: {members}. Kill each, and "
        "keep it down for longer than `outage_ms`",
        "Kill each of these members, and keep it down for longer than `outage_ms`."},
+      {"fault-met-request",
+       "fault {fault} came at a point or with a request in flight, which may have covered the loss "
+       "of a slot",
+       "Add the same fault without a point, and apart from other faults: it then waits for the "
+       "requests in flight, for up to a second."},
+      {"last-slot-not-refused",
+       "after fault {fault}, a URL was not seen to refuse the last slot for another digest and "
+       "then sign a new one",
+       "List the status of that refusal under `refused`, set `outage_ms` above the time of a "
+       "takeover, and leave time for a signature before the next fault."},
       {"slot-memory-shared",
        "one member that remembers a slot can refuse it for the group. To test each member's "
        "storage, let all of them lose power at once",
