@@ -677,7 +677,10 @@ bool FaultEngine::proven(std::uint32_t fault_id) const {
 
 void FaultEngine::end() {
   state_->ended = true;
-  for (Instance& instance : state_->instances) state_->cancel(instance);
+  for (Instance& instance : state_->instances) {
+    state_->cancel(instance);
+    for (const auto& one : instance.injections) one->record_absence();
+  }
 }
 
 void FaultEngine::withdraw_waiting() {

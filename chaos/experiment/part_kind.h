@@ -32,7 +32,8 @@ struct SignalObstacle {
 struct PartTarget {
   // ---- who starts it ----
   bool started_by_run = false;  // it exists only for the run, which also stops it
-  bool supervised = true;       // others restart it, so a kill cannot keep it down
+  bool supervised = true;       // others restart it after a kill
+  bool can_stay_down = false;   // after SIGKILL, the run can keep it dead and prove that
 
   // ---- where it runs ----
   bool remote = false;       // it has no process on this machine

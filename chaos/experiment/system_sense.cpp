@@ -137,25 +137,26 @@ Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPla
     return PlanDefect{"/target", part.name +
                                      " shares this machine's network: put a tap on the connection "
                                      "and write `target: {tap: NAME}`, or give the part a `host`"};
-  if (ends && !rule.probe.empty() && !part.is_started_by_run())
+  const bool is_kept_down = part.target.can_stay_down && rule.fault->name == "SIGKILL";
+  if (ends && !is_kept_down && !rule.probe.empty() && !part.is_started_by_run())
     return PlanDefect{"/signal", "the run does not start " + part.name +
                                      ", so it cannot prove that it stays dead: remove `signal`, "
                                      "and the probe will pause it"};
-  if (ends && rule.recover.how == targets::RecoverHow::None && is_restarted_by_others(part))
+  if (ends && !is_kept_down && rule.recover.how == targets::RecoverHow::None &&
+      is_restarted_by_others(part))
     return PlanDefect{"/recover", "a killed " + part.name +
                                       " may be restarted by its supervisor, so it would not stay "
                                       "down: write `signal: SIGSTOP` to keep it paused"};
-  // The run's own waiting would miss the objective. In a sequence it does not count.
-  if (e.sequence || !ends || !part.returns_within_ms ||
+  // The run's own waiting would miss the objective. In a sequence or a probe it does not count.
+  if (e.sequence || !rule.probe.empty() || !ends || !part.returns_within_ms ||
       rule.recover.how == targets::RecoverHow::None ||
       recovery_delay_ms(e, rule, part.name) < *part.returns_within_ms)
     return std::nullopt;
   return PlanDefect{"/target/part",
                     "the run itself waits " + std::to_string(rule.recover.after_ms) +
                         " ms before it starts " + part.name + ", whose returns_within_ms is " +
-                        std::to_string(*part.returns_within_ms) + ": write a shorter " +
-                        (rule.probe.empty() ? "`recover: {how: restart, after_ms: ...}`"
-                                            : "`hold_ms`, or `signal: SIGSTOP`")};
+                        std::to_string(*part.returns_within_ms) +
+                        ": write a shorter `recover: {how: restart, after_ms: ...}`"};
 }
 
 Found parts_defect(const FaultRule& rule, const Experiment& e) {

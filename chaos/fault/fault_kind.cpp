@@ -98,8 +98,10 @@ bool FaultKind::ended(Injection& run, const targets::End& end) const {
 void FaultKind::serves(Injection& run) const {
   if (!run.facts.restarted_us) return;
   if (const std::optional<std::int64_t> reaped_us = run.facts.reaped_us) {
-    if (const std::optional<Instant> until = run.victims.down_until(run.victim, {*reaped_us}))
-      run.facts.seen.numbers[record::kSeenDownUntilUs] = until->us;
+    if (const std::optional<Instant> until = run.victims.down_until(run.victim, {*reaped_us})) {
+      auto& recorded = run.facts.seen.numbers[record::kSeenDownUntilUs];
+      recorded = std::max(recorded, until->us);
+    }
   }
   run.recovered(last_moment);
 }

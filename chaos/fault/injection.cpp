@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "chaos/record/fault_line.h"
 #include "chaos/targets/victim_capabilities.h"
 
 namespace roulette::chaos::fault {
@@ -44,7 +45,14 @@ void Injection::take_records() {
   if (taken && recover.how == targets::RecoverHow::Restored) log("share_gone");
 }
 
+void Injection::record_absence() {
+  if (!recover.keeps_down || !facts.reaped_us || facts.restarted_us) return;
+  const Instant asked = now();
+  if (victims.is_still_down(victim)) facts.seen.numbers[record::kSeenDownUntilUs] = asked.us;
+}
+
 void Injection::restart() {
+  record_absence();
   const Status back = victims.bring_back(victim);
   report("restart_failed", back);
   if (back && recover.how == targets::RecoverHow::Restored) log("share_restored");

@@ -45,6 +45,8 @@ class Injection {
   void sent(int result);
   void failed(int result);
   void record_end(const targets::End& end);
+  // Records that a victim which is kept down has had no process until now, if that is proven.
+  void record_absence();
   void take_records();  // where `recover` says so
   void restart();
   // The victim works again, and the injection is over.

@@ -45,7 +45,8 @@ std::optional<Finding> separation_doubt(const RunRecords& records,
 std::int64_t return_allowance_us(const RunRecords& records, const FaultRecord& fault,
                                  std::int64_t objective_us) {
   std::int64_t allowed_us = objective_us;
-  if (records.experiment.sequence && fault.reaped_us && fault.restarted_us)
+  if ((records.experiment.sequence || !fault.probe.empty()) && fault.reaped_us &&
+      fault.restarted_us)
     allowed_us += *fault.restarted_us - *fault.reaped_us;  // the run itself kept it down
   for (const FaultRecord& later : records.faults) {        // in the order of their ids
     if (!later.fired || !later.ready_us || later.fault_id <= fault.fault_id ||

@@ -41,6 +41,7 @@ enum class PodRemoval : std::uint8_t { Evict, Delete };
 struct Recover {
   RecoverHow how = RecoverHow::Restart;
   std::uint32_t after_ms = 500;
+  bool keeps_down = false;  // no supervisor may restart the killed victim before the run does
 };
 
 }  // namespace roulette::chaos::targets

@@ -6,6 +6,7 @@
 // fault engine (chaos/engine/faults.h) decides when to inject a fault, and into how many victims.
 #pragma once
 
+#include <csignal>
 #include <map>
 #include <optional>
 #include <string>
@@ -70,6 +71,13 @@ class Victims {
   }
   // Whether an End has the exit code or signal (rule fault-proof).
   [[nodiscard]] virtual bool reports_exit_status() const { return false; }
+
+  // SIGKILL. Where that is possible, no supervisor restarts it before bring_back().
+  [[nodiscard]] virtual int kill_and_keep_down(const Victim& victim) {
+    return signal(victim, SIGKILL);
+  }
+  // After that: whether it is proven to have had no process from its end until now. May block.
+  [[nodiscard]] virtual bool is_still_down(const Victim&) { return false; }
 
   // ---- bring back ----
   // Starts it again, or waits for its supervisor to do so. VictimWatcher::serves() follows.

@@ -1,6 +1,7 @@
 """A project that runs already, named in an experiment file of its own."""
 import json
 import unittest
+from pathlib import Path
 
 import stack
 from run_tool import wait_for
@@ -51,11 +52,14 @@ class Attach(stack.StackTest):
              "recover": {"after_ms": 20000}}])
         database, queue = (stack.containers()[f"shop-{name}-1"]["State"]["Pid"]
                            for name in ("db", "queue"))
+        monitor = stack.containers()["shop-queue-1"]["State"]["ConmonPid"]
         tool = self.start("run", "attach.yaml")
         wait_for(lambda: stack.is_stopped(database), 60, "the database is paused")
-        wait_for(lambda: stack.containers()["shop-queue-1"]["State"]["Pid"] != queue, 10,
-                 "the queue is killed")
+        wait_for(lambda: stack.is_stopped(monitor), 10, "the queue is kept down")
+        wait_for(lambda: not Path(f"/proc/{queue}/exe").exists(), 10, "the queue is killed")
         tool.kill()
+        wait_for(lambda: stack.containers()["shop-queue-1"]["State"]["Pid"] != queue, 15,
+                 "the engine sees the end of the queue")
         wait_for(self.works_as_before, 15, "every container runs, without a rule of ours")
         self.check_own_project_pays("afterwards")
 

@@ -23,7 +23,8 @@ roulette_test(NAME test_workloads TIER unit
 # The protocols of taps; and chaos/base: processes, power loss and scratch memory.
 find_package(ZLIB REQUIRED)
 roulette_test(NAME test_taps TIER unit
-  SOURCES process_spawn_test.cpp power_parts_test.cpp system_tap_points_test.cpp
+  SOURCES held_monitor_test.cpp
+    process_spawn_test.cpp power_parts_test.cpp system_tap_points_test.cpp
     system_tap_protocol_test.cpp system_program_test.cpp system_rpc_test.cpp system_sender_test.cpp
     scratch_test.cpp power_watch_test.cpp process_digest_test.cpp tap_errors_test.cpp
     tap_mysql_test.cpp sync_gate_test.cpp socket_diag_test.cpp proc_files_test.cpp

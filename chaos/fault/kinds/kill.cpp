@@ -24,7 +24,10 @@ class Kill final : public FaultKind {
                    .targets = {FaultTarget::Process, FaultTarget::Part},
                    .recoveries = restarts()}) {}
 
-  void inject(Injection& run) const override { run.sent(run.victims.signal(run.victim, SIGKILL)); }
+  void inject(Injection& run) const override {
+    run.sent(run.recover.keeps_down ? run.victims.kill_and_keep_down(run.victim)
+                                    : run.victims.signal(run.victim, SIGKILL));
+  }
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& terms) const override {

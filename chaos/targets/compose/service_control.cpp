@@ -79,6 +79,7 @@ class ServiceControl final : public PartControl,
                              public Identifiable,
                              public ReportsReadiness,
                              public Pausable,
+                             public KeepsDown,
                              public ReplacesImages,
                              public Located,
                              public ChoosesVictims,
@@ -202,7 +203,15 @@ class ServiceControl final : public PartControl,
     }
   }
 
-  Result<Incarnation> signal(int number) override {
+  Result<Incarnation> signal(int number) override { return end_one("signal", number); }
+  Result<Incarnation> kill_and_keep_down() override { return end_one("keep_down", SIGKILL); }
+  bool is_still_down() override {
+    return std::ranges::all_of(replicas(), [this](ProjectContainer* one) {
+      return project().ask(*one, "watch") && one->state.kept_down;
+    });
+  }
+
+  Result<Incarnation> end_one(const char* operation, int number) {
     if (!survivors().empty()) {  // after SIGTERM: never another container
       const Status sent = send("signal", *victim_, hit_.id, number);
       if (!sent && sent.error().kind != ErrorKind::Preflight) return sent.error();  // else it ended
@@ -214,7 +223,7 @@ class ServiceControl final : public PartControl,
     if (!aimed_.empty() && *victim != aimed_at())
       return Error{ErrorKind::Preflight, "another of its containers is paused"};
     const Incarnation hit{(*victim)->state.process, name_of(*victim)};
-    if (const Status sent = send("signal", **victim, hit.id, number); !sent) return sent.error();
+    if (const Status sent = send(operation, **victim, hit.id, number); !sent) return sent.error();
     paused_ = nullptr;
     return expect_end(**victim, hit);
   }

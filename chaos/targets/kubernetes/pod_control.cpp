@@ -1,8 +1,9 @@
 // A part that is a set of pods: see pod_control.h.
 //
 // Invariants: a container has ended only when our request was accepted and the kubelet reports that
-// container id as terminated. The part is back only when new containers have taken the victims'
-// places. A container that ends without a fault keeps the run from passing.
+// container id as terminated, or, if it is kept down, when its agent has seen that. The part is
+// back only when new containers have taken the victims' places. A container that ends without a
+// fault keeps the run from passing.
 #include "chaos/targets/kubernetes/pod_control.h"
 
 #include <algorithm>
@@ -47,6 +48,7 @@ struct PodHit {
   bool deferred = false;     // its eviction has to be requested again
   bool whole_pod = false;    // its other containers have to end too
   std::string refusal = {};  // the last one
+  bool kept_down = false;    // only its agent reports its end
 };
 using PodHits = std::vector<std::shared_ptr<PodHit>>;
 
@@ -60,6 +62,7 @@ class PodControl final : public PartControl,
                          public Identifiable,
                          public ReportsReadiness,
                          public Pausable,
+                         public KeepsDown,
                          public Removable,
                          public ReplacesImages,
                          public Located,
@@ -206,6 +209,35 @@ class PodControl final : public PartControl,
     return expect_end(*hits, *now);
   }
 
+  Result<Incarnation> kill_and_keep_down() override {
+    const Result<Incarnation> now = find();
+    const Result<PodHits> hits = now ? choose_victims() : now.error();
+    if (!hits) return hits.error();
+    for (const auto& hit : *hits) hit->kept_down = true;
+    if (const Status sent = send_signal(*hits, SIGKILL); !sent) return sent.error();
+    kept_down_.insert(kept_down_.end(), hits->begin(), hits->end());
+    return expect_end(*hits, *now);
+  }
+
+  bool is_still_down() override {
+    const auto is_down = [this](const std::shared_ptr<PodHit>& hit) {
+      const Result<json> reply = ask_agent(hit->pod, "is_down");
+      return reply && reply->value("down", false);
+    };
+    return !kept_down_.empty() && watch_->failure().empty() &&
+           kept_down_.size() == watch_->pods().size() && std::ranges::all_of(kept_down_, is_down);
+  }
+
+  void expect_return(bool /*force*/) override {
+    for (const auto& hit : std::exchange(kept_down_, {})) {
+      if (const Result<json> reply = ask_agent(hit->pod, "let_restart"); !reply)
+        places_.trouble("part " + part_.name + ": " + name_of(hit->pod) +
+                        " may still be kept down: " + reply.error().message);
+      back_offs_.note_kill(hit->pod);
+      back_off_timer_.arm(places_.loop().now());
+    }
+  }
+
   Result<Incarnation> remove(PodRemoval how) override {
     const Result<Incarnation> now = find();
     const Result<PodHits> hits = now ? choose_victims() : now.error();
@@ -298,7 +330,7 @@ class PodControl final : public PartControl,
     for (const auto& hit : ending_) {
       add("pod", plan().name_space + "/" + hit->pod.name);
       add("container_id", hit->pod.container_id);
-      if (!hit->pod.container_id.empty())
+      if (!hit->pod.container_id.empty() && !hit->kept_down)
         add("exit_code", watch_->ends().at(hit->pod.container_id).exit_code);
       add("node", hit->pod.node);
     }
@@ -331,10 +363,7 @@ class PodControl final : public PartControl,
   Status resume() override {
     Status outcome;
     for (const auto& hit : std::exchange(paused_, {})) {
-      const Result<agent::Link*> link = agent_on(hit->pod.node);
-      const Result<json> resumed =
-          link ? (*link)->ask("container", "resume", {{"id", hit->pod.container_id}}, kPodCallLimit)
-               : Result<json>(link.error());
+      const Result<json> resumed = ask_agent(hit->pod, "resume");
       if (!resumed) outcome = resumed.error().with_context(name_of(hit->pod) + " was not resumed");
     }
     return outcome;
@@ -423,6 +452,12 @@ class PodControl final : public PartControl,
     if (!needs_agents() || node.empty() || agents_of(places_) == nullptr || places_.is_dry_run())
       return Error{ErrorKind::Preflight, "its node has no agent"};
     return agents_of(places_)->on(node);
+  }
+
+  Result<json> ask_agent(const PodFacts& pod, const char* operation) const {
+    const Result<agent::Link*> link = agent_on(pod.node);
+    if (!link) return link.error();
+    return (*link)->ask("container", operation, {{"id", pod.container_id}}, kPodCallLimit);
   }
 
   NodeCredentials::Container node_container() const {
@@ -544,6 +579,7 @@ class PodControl final : public PartControl,
   PodHits alive(PodHits hits) const {
     const auto has_ended = [this](const std::string& id) { return watch_->has_ended(id); };
     std::erase_if(hits, [&](const std::shared_ptr<PodHit>& hit) {
+      if (hit->kept_down) return hit->accepted;
       // The old image is also restored where no container runs.
       return hit->accepted && (hit->pod.container_id.empty() || has_ended(hit->pod.container_id)) &&
              (!hit->whole_pod || std::ranges::all_of(hit->pod.others_running, has_ended));
@@ -582,6 +618,7 @@ class PodControl final : public PartControl,
       json arguments{
           {"id", pod.container_id}, {"number", number}, {"stop_signal", pod.stop_signal}};
       if (!kubernetes_of(places_.plan()).runtime_socket.empty()) arguments["image"] = pod.image_id;
+      if (hits[i]->kept_down) arguments["keep_down"] = true;
       links[i]->call("container", "signal", arguments, answered);
     }
     return {};
@@ -671,6 +708,7 @@ class PodControl final : public PartControl,
   std::uint64_t turn_ = 0;
   std::map<std::string, std::uint64_t> last_hit_;  // pod uid -> turn
   PodHits ending_, paused_;                        // of the last fault of each kind
+  PodHits kept_down_;
   Incarnation signalled_;
   bool end_is_awaited_ = false;  // until survivors() has reported the proof
   std::deque<PodDeath> deaths_;  // not yet taken

@@ -128,6 +128,7 @@ experiment::PartTarget read_pod_part(const json& part, const experiment::PlacePl
   const auto* cluster = experiment::place_plan<KubernetesPlan>(places);
   if (cluster == nullptr) return out;  // pods_defect() reports it
   out.location = pods_text(pods, *cluster);
+  out.can_stay_down = !cluster->agent_image.empty();
   if (cluster->agent_image.empty())
     out.signal_obstacle =
         experiment::SignalObstacle{"no `kubernetes.agent`",

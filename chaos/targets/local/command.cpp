@@ -24,6 +24,7 @@ experiment::PartTarget read_command(const json& part, const experiment::PlacePla
   experiment::PartTarget out;
   out.started_by_run = out.pausable = out.upgradable = true;
   out.supervised = false;
+  out.can_stay_down = true;
   part.at("command").get_to(out.start_words);
   out.program = part.at("command").at(0);
   out.location = "started by the run: " + out.program;

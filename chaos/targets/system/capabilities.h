@@ -75,6 +75,17 @@ class Pausable {
   [[nodiscard]] virtual Status resume() = 0;
 };
 
+// Others restart it, but not between this kill and Restartable::expect_return(). An agent lets
+// them again if the tool dies.
+class KeepsDown {
+ public:
+  virtual ~KeepsDown() = default;
+  // Like PartControl::signal() with SIGKILL.
+  [[nodiscard]] virtual Result<Incarnation> kill_and_keep_down() = 0;
+  // Whether its agents confirm that none of its instances has run since. Blocks.
+  [[nodiscard]] virtual bool is_still_down() = 0;
+};
+
 // Its orchestrator can be asked to stop and replace it.
 class Removable {
  public:

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <future>
 #include <utility>
 
@@ -233,6 +234,12 @@ void Part::again(Duration after, std::function<void()> look) {
 
 Status Part::kill(int signal, const Done& gone) {
   return follow_death(control_->signal(signal), gone);
+}
+
+Status Part::kill_and_keep_down(const Done& gone) {
+  auto* control = control_->as<KeepsDown>();
+  return control == nullptr ? kill(SIGKILL, gone)
+                            : follow_death(control->kill_and_keep_down(), gone);
 }
 
 Status Part::remove(PodRemoval how, const Done& gone) {

@@ -71,6 +71,7 @@ class Part {
   // SIGKILL or SIGTERM. `gone` is called once, from the loop: when the end is proven, or with the
   // reason why it is not. A second signal takes the place of one that has not ended it.
   [[nodiscard]] Status kill(int signal, const Done& gone);
+  [[nodiscard]] Status kill_and_keep_down(const Done& gone);  // see KeepsDown
   // The same for a pod that Kubernetes is asked to stop.
   [[nodiscard]] Status remove(PodRemoval how, const Done& gone);
   // The same for one container that lacks the image. bring_back() then replaces the others, each

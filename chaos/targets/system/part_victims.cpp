@@ -206,6 +206,19 @@ int PartVictims::signal(const Victim& victim, int number) {
                   [number](Part& part, const Part::Done& gone) { return part.kill(number, gone); });
 }
 
+int PartVictims::kill_and_keep_down(const Victim& victim) {
+  return end_part(victim.name, Transition::Dying,
+                  [](Part& part, const Part::Done& gone) { return part.kill_and_keep_down(gone); });
+}
+
+bool PartVictims::is_still_down(const Victim& victim) {
+  Member& member = members_.at(victim.name);
+  if (!member.faulted || member.awaited || member.started) return false;
+  taps_.renew();
+  if (auto* control = member.part.control().as<KeepsDown>()) return control->is_still_down();
+  return member.part.belongs_to_run() && !member.part.find();
+}
+
 std::optional<Duration> PartVictims::grace_period(const Victim& victim) const {
   return members_.at(victim.name).part.control().grace_period();
 }

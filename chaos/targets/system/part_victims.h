@@ -125,6 +125,8 @@ class PartVictims final : public Victims,
   void with_leader(const std::function<void()>& then) override;
   [[nodiscard]] int signal(const Victim& victim, int number) override;
   [[nodiscard]] std::optional<Duration> grace_period(const Victim& victim) const override;
+  [[nodiscard]] int kill_and_keep_down(const Victim& victim) override;
+  [[nodiscard]] bool is_still_down(const Victim& victim) override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
   [[nodiscard]] std::optional<Instant> down_until(const Victim& victim,
                                                   Instant since) const override;

@@ -33,6 +33,7 @@ struct ContainerState {
   std::vector<std::string> addresses;
   bool held = false;  // it has a new network, and is stopped until `release`
   bool paused = false;
+  bool kept_down = false;   // it has had no process since `keep_down`
   bool backed_off = false;  // the engine has put off its last restart
   bool left_down = false;   // the engine will not restart it
   bool removed_by_kill = false;
@@ -44,8 +45,8 @@ struct ContainerState {
   bool operator==(const ContainerState&) const = default;
 };
 ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, starts, started_us,
-                      network, addresses, held, paused, backed_off, left_down, removed_by_kill,
-                      terms, why_down, hazard, untapped, unreplaced, credentials)
+                      network, addresses, held, paused, kept_down, backed_off, left_down,
+                      removed_by_kill, terms, why_down, hazard, untapped, unreplaced, credentials)
 
 //   end {}                        the run ends in order
 // Every other operation has the container's `id`, which is also the topic of its ContainerState.
@@ -54,6 +55,7 @@ ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, starts,
 //   watch WatchedContainer
 //   signal {id, process, number}  SIGKILL to all its processes; for SIGTERM, its stop signal to the
 //                                 first. Nothing is sent if `process` has ended
+//   keep_down {id, process, number}  the same for SIGKILL; nothing restarts it before `start`
 //   pause {id, process}, resume {id}
 //   start {id}                    once it is down, unless its restart policy does so in time
 //   replace {id, image}           see replace_container(); the next `start` is for the result

@@ -108,11 +108,13 @@ Status KeptContainer::act(const std::string& operation, const json& arguments) {
       return Error{ErrorKind::Usage, "only SIGKILL and SIGTERM end a container"};
     return is_named ? send(number) : ended;
   }
+  if (operation == "keep_down") return is_named ? keep_down() : ended;
   if (operation == "pause") return is_named && stopped_.empty() ? stop() : ended;
   if (operation == "resume") return resume();
   if (operation == "reconnect")
     return reconnect(arguments.at("ports").get<std::set<std::uint16_t>>());
   if (operation == "start") {
+    let_restart();
     is_wanted_ = !process_ || was_signalled_;
     next_question_ = {};
   } else if (operation == "replace") {
@@ -148,6 +150,19 @@ Status KeptContainer::send(int number) {
   }
   was_signalled_ = true;
   return {};
+}
+
+Status KeptContainer::keep_down() {
+  Result<std::unique_ptr<HeldMonitor>> monitor = HeldMonitor::hold(*process_);
+  if (!monitor) return monitor.error();
+  Status sent = send(SIGKILL);
+  if (sent) monitor_ = std::move(monitor).value();
+  return sent;
+}
+
+// For the engine, it ends only now.
+void KeptContainer::let_restart() {
+  if (std::exchange(monitor_, nullptr)) down_since_ = instant_now();
 }
 
 Status KeptContainer::stop() {
@@ -192,6 +207,7 @@ Status KeptContainer::reconnect(const std::set<std::uint16_t>& ports) {
 }
 
 void KeptContainer::replace(const std::string& image) {
+  let_restart();
   go_on();
   next_image_ = image;
   was_signalled_ = process_.has_value();
@@ -203,6 +219,7 @@ void KeptContainer::restore() {
   const std::lock_guard lock(mutex_);
   holds_starts_ = false;
   is_restoring_ = true;
+  let_restart();
   if (is_being_replaced() || id_ != watched_.id) replace("");
   is_wanted_ =
       is_wanted_ || was_signalled_ || is_being_replaced() || (!process_ && was_ended_by_run_);
@@ -219,14 +236,18 @@ bool KeptContainer::is_restored() {
 // ---- following it ----
 
 Duration KeptContainer::step(Instant now) {
-  if (process_ && process_->gone()) on_end(now);
+  if (process_ && (monitor_ ? has_died(*process_) : process_->gone())) on_end(now);
+  if (monitor_ && !monitor_->holds()) let_restart();
+  state_.kept_down = monitor_ && !process_;
   if (kill_at_ && now >= *kill_at_) {
     kill_at_.reset();
     static_cast<void>(send(SIGKILL));  // if it stays, the run reports that it has not come back
   }
   follow_replacement(now);
-  watch_for_start(now);
-  ask_engine(now);
+  if (!monitor_) {
+    watch_for_start(now);
+    ask_engine(now);
+  }
   if (state_.held && now >= held_until_) {
     state_.untapped = "its taps were not ready within " +
                       std::to_string(kStartHoldLimit.us / seconds(1).us) + " s of its start";
@@ -236,8 +257,9 @@ Duration KeptContainer::step(Instant now) {
   if (is_pausing) state_.paused = is_tree_stopped(stopped_);
   read_details(now);
   publish();
-  return was_signalled_ || is_pausing || (!process_ && holds_starts_) ? kStepWhileUrgent
-                                                                      : kStepWhileCalm;
+  return was_signalled_ || is_pausing || (!process_ && !monitor_ && holds_starts_)
+             ? kStepWhileUrgent
+             : kStepWhileCalm;
 }
 
 void KeptContainer::on_end(Instant now) {

@@ -20,6 +20,7 @@
 #include "chaos/targets/compose/inside/container_probes.h"
 #include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/inside/start_counter.h"
+#include "chaos/targets/system/process/held_monitor.h"
 #include "chaos/targets/system/process/restarter.h"
 
 namespace roulette::chaos::targets::compose {
@@ -52,6 +53,8 @@ class KeptContainer {
   [[nodiscard]] Status send(int number);
   [[nodiscard]] Status stop();
   void go_on();
+  [[nodiscard]] Status keep_down();
+  void let_restart();
   [[nodiscard]] Status resume();
   [[nodiscard]] Status reconnect(const std::set<std::uint16_t>& ports);
   void replace(const std::string& image);
@@ -80,7 +83,8 @@ class KeptContainer {
   runtime::Descriptor network_;  // keeps its number from being used again
   std::vector<HeldProcess> stopped_;
   std::unique_ptr<Standby> resumer_;
-  std::optional<StartWatch> start_;  // while it is down
+  std::unique_ptr<HeldMonitor> monitor_;  // while it is kept down
+  std::optional<StartWatch> start_;       // while it is down
   StartCounter starts_;
   Instant down_since_, next_question_, next_details_, addresses_until_, held_until_;
   std::optional<Instant> kill_at_;         // it is being restarted

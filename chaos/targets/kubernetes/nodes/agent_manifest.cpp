@@ -78,6 +78,9 @@ json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers, const st
     pod["containers"][0]["volumeMounts"].push_back(
         {{"name", "runtime"}, {"mountPath", kAgentRuntimeSocket}});
   }
+  // The runtime's default profile forbids a signal to a container's monitor (held_monitor.h).
+  if (powers.signals)
+    pod["containers"][0]["securityContext"]["appArmorProfile"]["type"] = "Unconfined";
   // Kubernetes refuses this setting beside SYS_ADMIN.
   if (!powers.network) pod["containers"][0]["securityContext"]["allowPrivilegeEscalation"] = false;
   // A service mesh's sidecar would keep the pod running after the agent has gone.

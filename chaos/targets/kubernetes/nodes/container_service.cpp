@@ -22,6 +22,7 @@
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/kubernetes/nodes/stop_signal.h"
+#include "chaos/targets/system/process/held_monitor.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -76,8 +77,8 @@ class StoppedContainer {
 
   // Whether SIGSTOP or SIGKILL has taken effect on the whole container.
   Result<bool> settle(int number) {
-    const bool settled = number == SIGKILL ? std::ranges::all_of(processes_, &HeldProcess::gone)
-                                           : is_tree_stopped(processes_);
+    const bool settled =
+        number == SIGKILL ? std::ranges::all_of(processes_, has_died) : is_tree_stopped(processes_);
     if (!settled) return false;
     const Result<bool> more = sweep();  // a fork may have been under way
     if (!more) return more;
@@ -106,11 +107,18 @@ class ContainerService final : public agent::Service {
     const std::string id = arguments.at("id");
     if (operation == "credentials") return reply(credentials(id));
     if (operation == "resume") return reply(resume(id));
+    if (operation == "is_down")
+      return reply(json{{"down", kept_down_.contains(id) && kept_down_.at(id)->holds()}});
+    if (operation == "let_restart") {
+      kept_down_.erase(id);
+      return reply(json::object());
+    }
     const int number = operation == "signal" ? arguments.at("number").get<int>() : 0;
     if (number == SIGTERM) return reply(terminate(id, arguments));
     if (number != SIGKILL && number != SIGSTOP)
       return reply(Error{ErrorKind::Refused, "unknown operation or signal: " + operation});
-    if (const Status begun = begin(id, number, reply); !begun) reply(begun.error());
+    if (const Status begun = begin(id, number, arguments.value("keep_down", false), reply); !begun)
+      reply(begun.error());
   }
 
  private:
@@ -179,13 +187,20 @@ class ContainerService final : public agent::Service {
   }
 
   // A kill stops them all first, so that none sees another one die.
-  Status begin(const std::string& id, int number, const Reply& reply) {
+  Status begin(const std::string& id, int number, bool keeps_down, const Reply& reply) {
     const auto container = std::make_shared<StoppedContainer>(id);
     const Result<bool> found = container->sweep();
     if (!found) return found.error();
     if (!*found) return not_running();
     if (number == SIGKILL) {
+      std::unique_ptr<HeldMonitor> monitor;
+      if (keeps_down) {
+        Result<std::unique_ptr<HeldMonitor>> held = HeldMonitor::hold(container->first());
+        if (!held) return held.error();
+        monitor = std::move(held).value();
+      }
       if (Status sent = container->send(SIGKILL); !sent) return sent;
+      if (monitor) kept_down_[id] = std::move(monitor);
     } else if (!paused_.emplace(id, container).second) {
       paused_.erase(id);
       return Error{ErrorKind::Refused, "the container was paused twice, and now runs again"};
@@ -231,6 +246,7 @@ class ContainerService final : public agent::Service {
   runtime::EventLoop& loop_;
   runtime::Timer timer_;
   std::map<std::string, std::shared_ptr<StoppedContainer>> paused_;  // by id
+  std::map<std::string, std::unique_ptr<HeldMonitor>> kept_down_;    // likewise
   std::list<Pending> pending_;
   std::string node_container_;
   std::optional<HeldProcess> node_;

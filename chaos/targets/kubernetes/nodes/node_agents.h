@@ -33,6 +33,9 @@ class NodeAgents {
 //                        Replies {pid} when they have ended or stopped; for SIGTERM, at once.
 //                        In place of SIGTERM: the optional `stop_signal`, or else that of the
 //                        optional `image`, for which the container runtime is asked.
+//                        After SIGKILL with `keep_down: true`, the kubelet does not see the end.
+//   is_down {id}         Replies {down}: whether it has been kept down since then.
+//   let_restart {id}     The kubelet sees the end.
 //   resume {id}          An error if it did not outlive its pause.
 //   credentials {id}     Replies {credentials}: "user:password" of the regtest node in it.
 [[nodiscard]] std::unique_ptr<agent::Service> container_service(agent::Session& session);
