@@ -33,7 +33,7 @@ struct Source {
 };
 
 Trigger read_trigger(const json& object) {
-  if (object.contains("point")) {
+  if (object.contains("point") || object.contains("round")) {  // see read_system_target()
     PointTrigger trigger;
     read_key(object, "point", trigger.point);
     read_key(object, "occurrence", trigger.occurrence);

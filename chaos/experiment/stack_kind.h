@@ -50,8 +50,6 @@ class Stack {
   // After describe(): what a part reaches at this numeric address, "10.89.0.4:5432". Nothing for a
   // server outside the stack.
   [[nodiscard]] virtual std::optional<StackServer> server_at(const std::string& address) = 0;
-  // See targets::Location.
-  [[nodiscard]] virtual bool taps_by_port() const { return false; }
 
   // The rest is for a stack that the tool starts.
   [[nodiscard]] virtual bool is_started_by_tool() const { return false; }

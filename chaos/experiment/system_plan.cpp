@@ -62,6 +62,63 @@ Found leader_defect(const LeaderPlan& leader, const std::vector<PartPlan>& parts
   return std::nullopt;
 }
 
+// A probe on the loopback of a remote part stands for that port at the part's own address.
+std::string address_for_callers(const PartPlan& part) {
+  const std::optional<HostPort> ready = split_address(part.ready);
+  const std::string& host =
+      part.target.service_name.empty() ? part.target.host_address : part.target.service_name;
+  if (!ready || !is_loopback_host(ready->host) || host.empty()) return part.ready;
+  return host + ":" + std::to_string(ready->port);
+}
+
+std::string why_not_for_each_member(const json& tap, const SystemPlan& plan) {
+  const QuorumPlan* quorum = plan.workload->quorum_plan();
+  const bool to_members = tap.at("to") == "members";
+  if (quorum == nullptr) return "a tap for each member needs a quorum: write one tap for each part";
+  if (tap.contains("listen")) return "several taps cannot listen on one address: remove `listen`";
+  if (tap.value("each_member", false) &&
+      (to_members || tap.contains("from") || tap.contains("beside")))
+    return "with `each_member`, write the server's address as `to`, and no `from` or `beside`";
+  for (const PartPlan& part : plan.parts) {
+    if (to_members && part.ready.empty() && is_quorum_member(plan, part.name))
+      return "`to: members` needs each member's address: add `ready` to the part " + part.name;
+  }
+  return "";
+}
+
+// The taps of one entry of `taps`.
+void add_taps(const std::string& name, const json& tap, SystemPlan& plan) {
+  const bool to_members = tap.at("to") == "members";
+  if (!to_members && !tap.value("each_member", false))
+    return plan.taps.push_back(read_tap(name, tap));
+  if (std::string why = why_not_for_each_member(tap, plan); !why.empty()) {
+    plan.taps.emplace_back(read_tap(name, tap)).unexpanded = std::move(why);
+    return;
+  }
+  for (const PartPlan& part : plan.parts) {
+    if (!is_quorum_member(plan, part.name) || tap.value("beside", "") == part.name) continue;
+    json own = tap;
+    if (to_members)
+      own["to"] = address_for_callers(part);
+    else if (part.is_remote())
+      own["beside"] = part.name;
+    else
+      own["from"] = json::array({part.name});
+    plan.taps.push_back(read_tap(name + "-" + part.name, own));
+  }
+}
+
+bool shares_port(const TapPlan& tap, const std::vector<TapPlan>& all) {
+  const auto port = [](const TapPlan& one) {
+    return split_address(one.to).value_or(HostPort{}).port;
+  };
+  return !tap.beside.empty() && tap.listen.empty() &&
+         std::ranges::any_of(all, [&](const TapPlan& other) {
+           return other.beside == tap.beside && other.listen.empty() && other.to != tap.to &&
+                  port(other) == port(tap);
+         });
+}
+
 PlacePlans read_places(const json& system) {
   PlacePlans out;
   for (const auto& [key, kind] : registry().all<PlaceKind>()) {
@@ -110,7 +167,8 @@ TapEnds members_at(const SystemPlan& plan, const TapPlan& tap) {
   const auto has_host = [&host](const PartPlan& part) {
     const std::string ready = lower_case(split_address(part.ready).value_or(HostPort{}).host);
     return part.target.own_network && !is_loopback_host(host) &&
-           (host == ready || host.substr(0, host.find('.')) == part.name);
+           (host == ready || host == lower_case(part.target.service_name) ||
+            host.substr(0, host.find('.')) == part.name);
   };
   if (const PartPlan* server = part_at(plan, "http://" + tap.to))
     out.server = server->name;
@@ -165,8 +223,6 @@ SystemPlan read_system(const json& object) {
   out.places = read_places(object);
   for (const auto& [name, part] : object.at("parts").items())
     out.parts.push_back(read_part(name, part, out.places));
-  const json taps = object.value("taps", json::object());
-  for (const auto& [name, tap] : taps.items()) out.taps.push_back(read_tap(name, tap));
   read_key(object, "via", out.via);
   out.sites = read_sites(object);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
@@ -174,6 +230,9 @@ SystemPlan read_system(const json& object) {
     if (auto section = kind->read(object)) out.sections.push_back(std::move(section));
   }
   out.workload = read_workload_plan(object);
+  const json taps = object.value("taps", json::object());
+  for (const auto& [name, tap] : taps.items()) add_taps(name, tap, out);
+  for (TapPlan& tap : out.taps) tap.shares_port = shares_port(tap, out.taps);
   out.workload->add_own_parts(out);
   return out;
 }

@@ -121,6 +121,7 @@ TapPlan read_tap(const std::string& name, const json& object) {
 }
 
 std::optional<PlanDefect> tap_defect(const TapPlan& tap) {
+  if (!tap.unexpanded.empty()) return PlanDefect{"/taps/" + tap.name, tap.unexpanded};
   if (tap.listen == tap.to)
     return PlanDefect{"/taps/" + tap.name,
                       "it would talk to itself: listen on another port, and "

@@ -34,6 +34,8 @@ struct TapPlan {
   bool redirects = false;
   std::vector<std::string> from = {};  // empty: every part
   bool temporary = false;              // if the run starts it, it ends with the run or the tool
+  bool shares_port = false;     // another tap beside its part leads to this port of another server
+  std::string unexpanded = {};  // why this entry could not become a tap for each member
 };
 
 // Whether this part's connections to `to` are led through the tap, at their system calls.

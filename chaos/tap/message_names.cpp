@@ -63,6 +63,30 @@ bool is_plain_segment(std::string_view segment) {
          (version || segment.find_first_of(kDecimalDigits) == std::string_view::npos);
 }
 
+// `*` stands for one token, and a last `>` for one or more.
+bool subject_matches(std::string_view written, std::string_view subject) {
+  if (written.find_first_of("*>") == std::string_view::npos ||
+      subject.find(' ') != std::string_view::npos)
+    return false;
+  std::vector<std::string> wanted = split_at(written, '.');
+  const std::vector<std::string> tokens = split_at(subject, '.');
+  if (wanted.back() == ">" && tokens.size() >= wanted.size()) {
+    wanted.pop_back();
+    wanted.resize(tokens.size(), "*");
+  }
+  return std::ranges::equal(wanted, tokens, [](const std::string& one, const std::string& token) {
+    return one == "*" || same_name(one, token);
+  });
+}
+
+void mask_ids(std::vector<std::string>& segments) {
+  bool secret = false;
+  for (std::string& segment : segments) {
+    const bool announces = std::ranges::count(kSecretPrefixes, folded_name(segment)) > 0;
+    if (std::exchange(secret, announces) || !is_plain_segment(segment)) segment = "*";
+  }
+}
+
 bool passes_tests(const experiment::OwnPoint& point, std::string_view payload, std::int64_t bytes) {
   return bytes >= point.min_bytes && bytes <= point.max_bytes &&
          std::ranges::all_of(point.contains, [&](const std::string& wanted) {
@@ -98,7 +122,8 @@ void list_name(std::string& list, std::string_view name) {
 }
 
 bool name_matches(std::string_view written, std::string_view name) {
-  return (same_name(written, name) || route_matches(written, name)) &&
+  return (same_name(written, name) || route_matches(written, name) ||
+          subject_matches(written, name)) &&
          written.find(',') == std::string_view::npos;  // it separates recorded names
 }
 
@@ -134,12 +159,18 @@ std::string_view path_of(std::string_view target) {
 std::string recorded_path(std::string_view path) {
   std::vector<std::string> segments = segments_of(path);
   if (segments.size() > kMaxRecordedSegments) return "";
-  bool secret = false;
-  for (std::string& segment : segments) {
-    const bool announces = std::ranges::count(kSecretPrefixes, folded_name(segment)) > 0;
-    if (std::exchange(secret, announces) || !is_plain_segment(segment)) segment = "*";
-  }
+  mask_ids(segments);
   return "/" + joined(segments, "/");
+}
+
+std::string recorded_subject(std::string_view subject) {
+  if (subject.starts_with("_INBOX.")) return "_INBOX.>";
+  std::vector<std::string> tokens = split_at(subject, '.');
+  const bool is_long = tokens.size() > kMaxRecordedSegments;
+  if (is_long) tokens.resize(kMaxRecordedSegments);
+  mask_ids(tokens);
+  if (subject.starts_with("$JS.")) tokens.front() = "$JS";
+  return joined(tokens, ".") + (is_long ? ".>" : "");
 }
 
 void add_own_names(std::span<const experiment::OwnPoint> own, std::string_view payload,

@@ -48,6 +48,8 @@ void list_name(std::string& list, std::string_view name);
 [[nodiscard]] std::string_view path_of(std::string_view target);
 // "/v1/payouts/*/approve": `*` replaces each segment that may be an id or a secret.
 [[nodiscard]] std::string recorded_path(std::string_view path);
+// The same for a subject of NATS: "sign.*.commit". An inbox is "_INBOX.>".
+[[nodiscard]] std::string recorded_subject(std::string_view subject);
 
 // Adds the file's own points that this message matches. `primary`: points without `of` apply.
 void add_own_names(std::span<const experiment::OwnPoint> own, std::string_view payload,

@@ -1,7 +1,7 @@
 // Redis in a tap. A command is a point, and so is its reply if the server has carried it out.
 // Replies come in the order of their commands, and pushes may come between them.
 //
-// Invariant: no key, argument or password is part of a recorded name.
+// Invariant: no key or password is part of a recorded name, and no argument but a plain channel.
 #include <algorithm>
 #include <array>
 #include <deque>
@@ -65,6 +65,14 @@ std::string script_hash(const std::string& script) {
   return to_hex(digest);
 }
 
+// A channel's name is often built like a key, so only a word of letters is recorded.
+void add_channel(const RespValue& value, std::size_t i, MessageNames& names) {
+  const std::string channel = lower_word(value, i);
+  if (is_plain_word(channel) && consists_of(channel, "abcdefghijklmnopqrstuvwxyz_-"))
+    names.add("publish." + channel);
+  if (!channel.empty()) names.alias("publish." + value.words[i].substr(0, kCommandBytes));
+}
+
 MessageNames command_names(const RespValue& command) {
   const std::string name = lower_word(command, 0), second = lower_word(command, 1);
   MessageNames names;
@@ -78,6 +86,7 @@ MessageNames command_names(const RespValue& command) {
   } else {
     names.add(is_plain_word(name) ? name : "redis");
   }
+  if (is_listed(" publish spublish ", name)) add_channel(command, 1, names);
   names.alias(name);
   names.alias("redis");
   return names;
@@ -175,6 +184,7 @@ class RedisProtocol final : public TapProtocol, public ErrorAnswers {
     if (value.element_types.empty()) return names;  // an error before the server disconnects
     const bool known = is_listed(" message pmessage smessage invalidate ", kind);
     names.add(known ? "push." + kind : "push");
+    if (known && kind != "invalidate") add_channel(value, kind == "pmessage" ? 2 : 1, names);
     names.alias("push");
     return names;
   }

@@ -6,11 +6,12 @@
 namespace roulette::chaos::tap {
 
 extern const TapProtocolKind kHttpProtocol, kHttp2Protocol, kMysqlProtocol, kPostgresProtocol,
-    kRedisProtocol;
+    kNatsProtocol, kRedisProtocol;
 
 std::span<const TapProtocolKind> tap_protocols() {
-  static const std::array kAll{kTlsProtocol,   kPostgresProtocol, kMysqlProtocol,    kHttp2Protocol,
-                               kRedisProtocol, kHttpProtocol,     kWebSocketProtocol};
+  static const std::array kAll{kTlsProtocol,   kPostgresProtocol, kMysqlProtocol,
+                               kHttp2Protocol, kRedisProtocol,    kNatsProtocol,
+                               kHttpProtocol,  kWebSocketProtocol};
   return kAll;
 }
 

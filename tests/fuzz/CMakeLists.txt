@@ -42,6 +42,7 @@ if(NOT ROULETTE_SANITIZE)
     chaos/tap/mysql_protocol.cpp
     chaos/tap/mysql_response.cpp
     chaos/tap/postgres_protocol.cpp
+    chaos/tap/nats_protocol.cpp
     chaos/tap/redis_protocol.cpp
     chaos/tap/resp_reader.cpp
     chaos/tap/rpc_message.cpp

@@ -244,7 +244,19 @@ Conversation redis() {
            {kServer, resp({"invalidate", "k"}, '>') + "$0\r\n\r\n", "push.invalidate; script.load"},
            {kClient, resp({"SUBSCRIBE", "a", "a"}) + resp({"PING"}), "subscribe; ping"},
            {kServer, subscribed + subscribed + resp({"message", "a", "b"}) + resp({"pong", ""}),
-            "subscribe; push.message; ping"}}};
+            "subscribe; push.message,publish.a; ping"}}};
+}
+
+Conversation nats() {
+  return {"nats",
+          {{kServer, "INFO {\"headers\":true}\r\n"},
+           {kClient, "CONNECT {\"pass\":\"sesame\"}\r\nPING\r\nSUB sign.> 1\r\n"},
+           {kServer, "PONG\r\n+OK\r\n"},
+           {kClient, "PUB sign.sesame7.commit _INBOX.sesame 4\r\n\r\n\r\n\r\npub\tdone 0\r\n\r\n",
+            "sign.*.commit; done"},
+           {kServer, "MSG sign.42.share 1 2\r\nhi\r\nPING\r\n", "sign.*.share"},
+           {kClient, "HPUB _INBOX.sesame 12 14\r\nNATS/1.0\r\n\r\nhi\r\n", "_INBOX.>"},
+           {kServer, "HMSG jobs 1 reply 12 12\r\nNATS/1.0\r\n\r\n\r\n", "jobs"}}};
 }
 
 }  // namespace
@@ -253,7 +265,7 @@ const std::vector<Conversation>& tap_conversations() {
   static const std::vector<Conversation> kAll = [] {
     std::vector<Conversation> all = mysql_conversations();
     all.insert(all.begin(), {http_routes(), websocket(), socket_io(), grpc(), tls13(),
-                             postgres_over_tls12(), postgres(), redis()});
+                             postgres_over_tls12(), postgres(), redis(), nats()});
     return all;
   }();
   return kAll;

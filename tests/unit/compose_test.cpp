@@ -90,7 +90,6 @@ class TwoServerStack final : public experiment::Stack {
                         const experiment::WitnessKind* /*witness*/) override {
     return json();
   }
-  bool taps_by_port() const override { return true; }
   std::optional<experiment::StackServer> server_at(const std::string& address) override {
     if (address.starts_with("192.")) return std::nullopt;
     const std::string name = address.starts_with("10.0.0.2:") ? "db" : "spare";
@@ -250,7 +249,7 @@ TEST_CASE("an approval names the hash of a Compose file's bytes, also in UTF-16"
         plan.files[0] + " has SHA-256 " + chaos::lasting_mask(short_digest(saved)));
 }
 
-TEST_CASE("a client gets one tap for each port, under a name that no part has") {
+TEST_CASE("a client gets one tap for each server and port, under a name that no part has") {
   TwoServerStack stack;
   std::ostringstream notes;
   const auto taps = engine::taps_for({{"api", "10.0.0.3:5432"},
@@ -259,10 +258,20 @@ TEST_CASE("a client gets one tap for each port, under a name that no part has") 
                                       {"api", "192.0.2.1:443"},
                                       {"ended", "10.0.0.2:5432"}},
                                      json::parse(R"({"api": {}, "api-db": {}})"), stack, notes);
-  REQUIRE(taps.size() == 2);
+  REQUIRE(taps.size() == 3);
   CHECK(taps[0].name + " " + taps[0].server.to == "api-db-2 db:5432");
-  CHECK(taps[1].name + " " + taps[1].server.to == "api-db-3 db:6432");
+  CHECK(taps[1].name + " " + taps[1].server.to == "api-spare spare:5432");
+  CHECK(taps[2].name + " " + taps[2].server.to == "api-db-3 db:6432");
   CHECK(notes.str().find("192.0.2.1:443") != std::string::npos);
+}
+
+TEST_CASE("a client of one member gets a tap to every member") {
+  TwoServerStack stack;
+  std::ostringstream notes;
+  const auto taps = engine::taps_for({{"api", "10.0.0.2:7000"}}, json::parse(R"({"api": {}})"),
+                                     stack, notes, {{"db", "10.0.0.2"}, {"spare", "10.0.0.3"}});
+  REQUIRE(taps.size() == 2);
+  CHECK(taps[1].name + " " + taps[1].server.to == "api-spare spare:7000");
 }
 
 TEST_CASE("no name server is asked for a plain name in a stack that states its names") {

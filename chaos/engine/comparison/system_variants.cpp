@@ -52,6 +52,7 @@ class SystemDeriver {
       return parsed.error().with_context("under the faults of " + reference_.path +
                                          " (line numbers are of the combined file)");
     out.experiment = std::move(parsed).value();
+    out.experiment.stack = file.stack;
     describe(*file.system, out);
     return out;
   }

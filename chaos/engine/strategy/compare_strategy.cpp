@@ -176,6 +176,9 @@ Result<ComparePlan> plan_systems(const CompareOptions& options,
   std::vector<experiment::Experiment> files;
   for (const std::string& path : options.paths) {
     RunOptions own = files.empty() ? RunOptions(options) : RunOptions{};
+    own.govern = options.govern;
+    own.dry_run = options.dry_run;
+    own.stack_use = options.dry_run ? experiment::StackUse::Check : experiment::StackUse::Run;
     own.variables.clear();
     for (const auto& [name, value] : defined->at(files.size()))
       own.variables.push_back(name + "=" + value);

@@ -108,6 +108,11 @@ Result<YamlDocument> checked_long_form(YamlDocument document, const std::string&
   if (const auto violation = experiment::check_experiment_schema(whole.tree))
     return experiment::error_at(path, experiment::line_of_pointer(whole.lines, violation->pointer),
                                 violation->what);
+  const std::string at = "/extensions/0";
+  if (const auto defect = experiment::workload_keys_defect(whole.tree.at(json::json_pointer(at)));
+      defect && (witness.empty() || !defect->pointer.starts_with("/system/" + witness)))
+    return experiment::error_at(
+        path, experiment::line_of_pointer(whole.lines, at + defect->pointer), defect->what);
   json& own = *system_in(whole.tree);
   for (const std::string& key : {std::string("parts"), witness}) {
     own.erase(key);
@@ -174,13 +179,18 @@ Result<Experiment> described_experiment(const StackFile& file, experiment::Stack
     return Error{ErrorKind::Preflight,
                  trial->path + ": the taps are found by sending a few operations, and " + refusal +
                      ": write `taps` in the file, or `taps: {}` for none (docs/guides/compose.md)"};
-  const Result<std::vector<PartConnection>> seen = first_connections(*trial);
-  if (!seen) return seen.error();
-  // A service that prepares the stack may have ended only now.
+  const Result<FirstConnections> found = first_connections(*trial);
+  // A set-up job may have ended only now. If the trial took it for a part, it is made again.
+  const std::size_t parts_before = system->at("parts").size();
+  if (!found && (found.error().message == "interrupted" || !stack.is_started_by_tool()))
+    return found.error();
   system = described_system(stack, file.written());
+  if (!found && system && system->at("parts").size() < parts_before)
+    return described_experiment(file, stack, options);
+  if (!found) return found.error();
   if (!system) return system.error();
   json whole = *system;
-  add_taps(taps_for(*seen, whole.at("parts"), stack, std::cerr), whole);
+  add_taps(taps_for(found->seen, whole.at("parts"), stack, std::cerr, found->members), whole);
   return file.with(whole, false);
 }
 

@@ -26,6 +26,10 @@ constexpr Duration kTrialLook = milliseconds(20);
 constexpr Duration kAfterTrial = seconds(2);  // for what follows an operation's effect
 constexpr std::size_t kMostTapNameBytes = 40, kTapNumberBytes = 4;
 
+std::string as_host(const std::string& ip) {
+  return ip.find(':') == std::string::npos ? ip : "[" + ip + "]";
+}
+
 class TrialWatcher final : public RunWatcher {
   void began(const experiment::Experiment& /*experiment*/, const std::string& /*folder*/) override {
   }
@@ -64,7 +68,7 @@ class TrialScript final : public RunScript {
     return collect(places);
   }
 
-  std::vector<PartConnection> seen;
+  FirstConnections result;
 
  private:
   Status await(const StartedRun& run, const std::function<bool()>& done, const char* otherwise) {
@@ -133,6 +137,8 @@ class TrialScript final : public RunScript {
         const Result<targets::SeenConnections> found = targets::seen_connections(one);
         if (!found) return found.error();
         for (const std::string& address : one.addresses) listening[address] = found->listening;
+        if (!one.addresses.empty() && experiment::is_quorum_member(*trial_.system, part))
+          result.members.emplace(part, as_host(one.addresses.front()));
         for (const targets::SeenServer& server : found->servers) {
           if (std::ranges::count(one.addresses, server.address) == 0)
             servers.emplace_back(part, server);
@@ -144,9 +150,7 @@ class TrialScript final : public RunScript {
       if (!server.used || !targets::is_routed_address(server.address) ||
           (known != listening.end() && !known->second.contains(server.port)))
         continue;
-      const bool is_six = server.address.find(':') != std::string::npos;
-      seen.push_back({part, (is_six ? "[" + server.address + "]" : server.address) + ":" +
-                                std::to_string(server.port)});
+      result.seen.push_back({part, as_host(server.address) + ":" + std::to_string(server.port)});
     }
     return {};
   }
@@ -165,7 +169,7 @@ std::string unused_tap_name(const std::string& wanted, std::set<std::string>& ta
 
 }  // namespace
 
-Result<std::vector<PartConnection>> first_connections(const experiment::Experiment& trial) {
+Result<FirstConnections> first_connections(const experiment::Experiment& trial) {
   RunSettings settings;
   settings.runs_dir = (runtime::temporary_folder() / "roulette-first-operations-XXXXXX").string();
   if (::mkdtemp(settings.runs_dir.data()) == nullptr)
@@ -185,11 +189,12 @@ Result<std::vector<PartConnection>> first_connections(const experiment::Experime
                      " (records: " + end->run_dir + ")"};
   std::error_code ignored;
   std::filesystem::remove_all(settings.runs_dir, ignored);
-  return std::move(script.seen);
+  return std::move(script.result);
 }
 
 std::vector<FoundTap> taps_for(const std::vector<PartConnection>& seen, const json& parts,
-                               experiment::Stack& stack, std::ostream& notes) {
+                               experiment::Stack& stack, std::ostream& notes,
+                               const MemberHosts& members) {
   // By client, port and server.
   std::map<std::tuple<std::string, std::string, std::string>, experiment::StackServer> servers;
   std::set<std::string> outside, taken;
@@ -200,14 +205,26 @@ std::vector<FoundTap> taps_for(const std::vector<PartConnection>& seen, const js
     else
       outside.insert(client + " also talks to " + address);
   }
+  for (const auto& [key, server] : std::map(servers)) {
+    const auto& [client, port, name] = key;
+    if (!members.contains(name)) continue;
+    for (const auto& [member, host] : members) {
+      if (const auto other = stack.server_at(host + port))
+        servers.emplace(std::tuple(client, port, other->name), *other);
+    }
+  }
+  for (const auto& [key, server] : std::map(servers)) {
+    const auto& [client, port, name] = key;
+    if (!members.contains(client)) continue;
+    for (const auto& [member, host] : members)
+      servers.emplace(std::tuple(member, port, name), server);
+  }
   for (const auto& [name, part] : parts.items()) taken.insert(name);
   std::vector<FoundTap> out;
-  std::set<std::pair<std::string, std::string>> ports;
   for (const auto& [key, server] : servers) {
     const auto& [client, port, name] = key;
-    // Those of one client and port follow each other.
-    if (!stack.taps_by_port() || ports.emplace(client, port).second)
-      out.push_back({unused_tap_name(client + "-" + name, taken), client, server});
+    if (client == name && members.contains(name)) continue;
+    out.push_back({unused_tap_name(client + "-" + name, taken), client, server});
     notes << "found: " << client << " talks to " << server.to << ", tap " << out.back().name
           << "\n";
   }

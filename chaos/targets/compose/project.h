@@ -37,7 +37,6 @@ class Project final : public experiment::Stack {
       const std::string& address) override;
   [[nodiscard]] bool is_started_by_tool() const override { return plan_.is_own(); }
   [[nodiscard]] bool is_private() const override;
-  [[nodiscard]] bool taps_by_port() const override { return true; }
   [[nodiscard]] Result<std::string> data_identity() override;
   void keep() override;
   [[nodiscard]] Status check_copies(std::uint32_t count) override;

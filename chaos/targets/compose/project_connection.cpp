@@ -129,7 +129,7 @@ void ProjectConnection::update(ProjectContainer& container, ContainerState state
       container.uptimes.note_start(now.starts, earliest_local_time(now.started_us),
                                    container.changed);
   }
-  if (now.addresses != before.addresses) list_names();
+  if (now.addresses != before.addresses || now.process != before.process) list_names();
   if (now.credentials != before.credentials) set_found_cookie(now.credentials);
   if (now.unreplaced != before.unreplaced && !now.unreplaced.empty())
     places_.trouble("container " + container.facts.name + " was not replaced: " + now.unreplaced);
@@ -148,7 +148,12 @@ Instant ProjectConnection::earliest_local_time(std::int64_t agent_us) const {
 void ProjectConnection::list_names() {
   KnownNames names;
   for (const ProjectContainer& one : containers_) {
-    const auto& addresses = one.state.sequence > 0 ? one.state.addresses : one.facts.addresses;
+    auto addresses = one.state.sequence > 0 ? one.state.addresses : one.facts.addresses;
+    // The engine may have given the address of a container that is down to another one.
+    for (const ProjectContainer& other : containers_) {
+      if (!one.state.process.empty() || other.state.process.empty()) continue;
+      for (const std::string& taken : other.state.addresses) std::erase(addresses, taken);
+    }
     for (const std::string& name : names_of_container(one.facts)) {
       const auto is_its_alias = [&name](const ProjectContainer& other) {
         return other.facts.aliases.contains(name);

@@ -31,7 +31,8 @@ struct Location {
   bool may_lose_node = false;  // a fault of this run may cut off its node, with its agent
   // Those of its stack, if the engine states them. No name server is then asked for a plain name.
   std::shared_ptr<const KnownNames> names = {};
-  // Its servers change their addresses, so a tap takes its connections to any server with the port.
+  // Its servers change their addresses, so a tap takes its connections to any server with the port,
+  // unless it has TapPlan::shares_port.
   bool taps_by_port = false;
   // Optional. A tap beside it has got all its orders, or the run has let go of one.
   std::function<void(bool is_open)> on_tap = {};

@@ -6,13 +6,13 @@
 namespace roulette::chaos::targets {
 namespace {
 
-std::string unmarked_packets_to(const tap::SocketAddress& server) {
+std::string unmarked_packets_to(const tap::SocketAddress& server, const char* prefix = "") {
   const std::string text = server.text();
   const std::size_t colon = text.rfind(':');
   const std::string address = server.storage.ss_family == AF_INET
                                   ? "ip daddr " + text.substr(0, colon)
                                   : "ip6 daddr " + text.substr(1, colon - 2);
-  return address + " tcp dport " + text.substr(colon + 1) +
+  return address + prefix + " tcp dport " + text.substr(colon + 1) +
          " meta mark != " + std::to_string(kTapMark);
 }
 
@@ -49,6 +49,17 @@ std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
     if (listener != listeners.end()) chains.add(unmarked_packets_to(server), *listener);
   }
   return chains.text();
+}
+
+std::string unknown_server_rules(const std::vector<tap::SocketAddress>& servers,
+                                 const std::vector<tap::SocketAddress>& others) {
+  std::string rules = "oif lo accept; ";
+  for (const tap::SocketAddress& other : others) rules += unmarked_packets_to(other) + " accept; ";
+  for (const tap::SocketAddress& server : servers) {
+    rules += unmarked_packets_to(server, server.storage.ss_family == AF_INET ? "/24" : "/64") +
+             " tcp flags & (syn | ack) == syn drop; ";
+  }
+  return "; chain unknown { type filter hook output priority -50; " + rules + "}";
 }
 
 // What goes to one of its own addresses leaves through loopback.

@@ -26,4 +26,10 @@ inline constexpr std::uint32_t kTapMark = 0x71;
                                               const std::vector<std::string>& listeners,
                                               bool resets_older);
 
+// A further chain. A connection to the subnet and port of one of `servers` waits, as if its first
+// packet were lost, unless a tap has taken it or it goes to one of `others`. A server that has
+// returned with a new address is thus not reached before its tap knows that address.
+[[nodiscard]] std::string unknown_server_rules(const std::vector<tap::SocketAddress>& servers,
+                                               const std::vector<tap::SocketAddress>& others);
+
 }  // namespace roulette::chaos::targets

@@ -5,11 +5,14 @@
 #include <optional>
 #include <utility>
 
+#include "chaos/base/request/web_address.h"
 #include "chaos/tap/tap.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
+constexpr Duration kServerInterval = milliseconds(20);
 constexpr Duration kLocationInterval = milliseconds(200);
 constexpr Duration kTapOpenLimit = seconds(60);  // a new node needs an agent first
 // A pod that is being deleted is no location any more, but works on during its grace period.
@@ -53,7 +56,7 @@ Status TapGroup::start() {
 }
 
 void TapGroup::follow_locations() {
-  timer_.arm(loop_.now() + kLocationInterval);
+  timer_.arm(loop_.now() + (plan_.shares_port ? kServerInterval : kLocationInterval));
   std::vector<Location> fresh = locations_();
   std::vector<Id> gone;
   for (auto& [id, member] : members_) {
@@ -66,6 +69,8 @@ void TapGroup::follow_locations() {
     }
     member.listed = loop_.now();
     if (member.location.agent == nullptr) member.location = *found;
+    member.location.names = found->names;
+    follow_servers(member);
     fresh.erase(found);
   }
   for (const Id id : gone) remove(id);
@@ -84,17 +89,49 @@ void TapGroup::follow_locations() {
     listener_.on_end(missing);
 }
 
+// A server that is down keeps its addresses until another container has them.
+json TapGroup::stated_servers(const Member& member) const {
+  const auto& names = member.location.names;
+  const std::string host = lower_case(AddressParts(plan_.to).host);
+  if (!plan_.shares_port || !names || !names->contains(host)) return {};
+  std::set<std::string> own(names->at(host).begin(), names->at(host).end()), others;
+  for (const auto& [name, addresses] : *names) others.insert(addresses.begin(), addresses.end());
+  for (const std::string& address : own) others.erase(address);
+  if (own.empty() && !member.servers.is_null()) {
+    for (const json& address : member.servers.at("own")) {
+      if (!others.contains(address.get<std::string>())) own.insert(address.get<std::string>());
+    }
+  }
+  return {{"own", std::vector(own.begin(), own.end())},
+          {"others", std::vector(others.begin(), others.end())}};
+}
+
+void TapGroup::follow_servers(Member& member) {
+  if (!member.open || member.servers.is_null()) return;
+  json servers = stated_servers(member);
+  if (servers.is_null() || servers == member.servers) return;
+  member.servers = std::move(servers);
+  member.location.agent->call("tap", "follow", {{"id", member.topic}, {"servers", member.servers}},
+                              [this, alive = std::weak_ptr(alive_)](const Result<json>& outcome) {
+                                if (!outcome && !alive.expired())
+                                  listener_.on_end(outcome.error().message);
+                              });
+}
+
 void TapGroup::open(Id id, Member& member) {
   agent::Link* const link = member.location.agent;
   if (member.open || member.opening || link == nullptr) return;
   member.opening = true;
+  member.servers = stated_servers(member);
   link->listen(member.topic, [this, id](const json& line) { hear(id, line); });
   link->call("tap", "open",
              {{"id", member.topic},
               {"pod_uid", member.location.pod_uid},
               {"listen", plan_.listen},
               {"to", plan_.to},
-              {"by_port", member.location.taps_by_port}},
+              {"servers", member.servers},
+              {"by_port",
+               member.location.taps_by_port && (!plan_.shares_port || !member.servers.is_null())}},
              [this, id, alive = std::weak_ptr(alive_)](const Result<json>& outcome) {
                if (!alive.expired() && members_.contains(id)) on_opened(id, outcome);
              });

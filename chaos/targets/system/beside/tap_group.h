@@ -41,6 +41,7 @@ class TapGroup final : public tap::TapChannel {
     bool open = false, opening = false;
     Instant since = {}, listed = {};  // when it was first and last among the locations
     std::string problem = "its node has no agent";  // while it is not open
+    json servers = {};  // what its agent was last told of stated_servers()
   };
   // A member's own number for a held message or a connection.
   struct Numbered {
@@ -58,6 +59,10 @@ class TapGroup final : public tap::TapChannel {
   };
 
   void follow_locations();
+  // For a tap that shares its port: `own` has the addresses of its server, and `others` those of
+  // the stack's other containers. Null for any other tap.
+  [[nodiscard]] json stated_servers(const Member& member) const;
+  void follow_servers(Member& member);
   void open(Id id, Member& member);
   void on_opened(Id id, const Result<json>& outcome);
   void remove(Id id);

@@ -10,6 +10,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "chaos/base/request/web_address.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/agent/link.h"
@@ -41,7 +42,7 @@ class AgentTap {
   AgentTap(const AgentTap&) = delete;
   AgentTap& operator=(const AgentTap&) = delete;
 
-  Status open(const std::string& pod_uid, tap::TapPlace place, bool by_port) {
+  Status open(const std::string& pod_uid, tap::TapPlace place, bool by_port, const json& stated) {
     Result<runtime::Descriptor> network = network_namespace(pod_uid);
     if (!network) return network.error();
     network_ = std::move(network).value();
@@ -64,6 +65,8 @@ class AgentTap {
                        forward({{"told", "refused"}, {"why", why}});
                      }});
     if (!place.listen.empty()) return {};
+    port_ = AddressParts(place.to).port.value_or(0);
+    if (by_port && !stated.is_null()) return follow(stated);
     if (by_port) return redirect_port(place.to.substr(place.to.rfind(':')));
     const std::vector<tap::SocketAddress> servers =
         named_ ? named_->addresses() : tap::server_addresses(place.to).value();
@@ -79,13 +82,33 @@ class AgentTap {
     return redirect(servers);
   }
 
+  // Takes only the addresses that the run states: see TapGroup::stated_servers().
+  Status follow(const json& stated) {
+    const auto read = [&](const char* key) {
+      std::vector<tap::SocketAddress> out;
+      for (const json& ip : stated.at(key)) {
+        if (const auto address = tap::ip_address(ip.get<std::string>(), port_))
+          out.push_back(*address);
+      }
+      return out;
+    };
+    const std::vector<tap::SocketAddress> servers = read("own");
+    further_rules_ = unknown_server_rules(servers, read("others"));
+    if (!redirect_ && has_connections_to(thread_id_, servers)) {
+      if (Status led = redirect(servers, false); !led) return led;
+      reset_connections_to(thread_id_, servers);
+    }
+    return redirect(servers);
+  }
+
   std::unique_ptr<tap::TapChannel> channel;  // null after the lease
 
  private:
   // The new rules apply before the old ones end.
   Status redirect(const std::vector<tap::SocketAddress>& servers, bool resets_older = true) {
-    auto table = NftTable::create(session_, network_.get(),
-                                  redirect_rules(servers, listeners_, resets_older));
+    auto table =
+        NftTable::create(session_, network_.get(),
+                         redirect_rules(servers, listeners_, resets_older) + further_rules_);
     if (!table) return table.error();
     redirect_ = std::move(table).value();
     for (const tap::SocketAddress& server : servers) {
@@ -146,6 +169,8 @@ class AgentTap {
   std::unique_ptr<NamedServer> named_;  // null if `to` is an address
   std::vector<std::string> listeners_;
   std::vector<std::string> addresses_;  // at which clients reach it, or have reached it
+  std::uint16_t port_ = 0;              // of the server
+  std::string further_rules_;
   pid_t thread_id_ = 0;
   std::thread thread_;
   std::unique_ptr<NftTable> redirect_;
@@ -169,6 +194,8 @@ class AgentTaps final : public agent::Service {
       return {};
     }
     const auto found = taps_.find(id);
+    if (found != taps_.end() && operation == "follow")
+      return found->second->follow(arguments.at("servers"));
     if (found == taps_.end() || !found->second->channel)
       return Error{ErrorKind::Refused, "the agent has no such tap"};
     std::unique_ptr<tap::TapChannel>& channel = found->second->channel;
@@ -189,7 +216,8 @@ class AgentTaps final : public agent::Service {
     place.mark = place.listen.empty() ? kTapMark : 0;
     place.lease = agent::kLease;
     auto tap = std::make_unique<AgentTap>(session_, id);
-    Status status = tap->open(arguments.at("pod_uid"), place, arguments.value("by_port", false));
+    Status status = tap->open(arguments.at("pod_uid"), place, arguments.value("by_port", false),
+                              arguments.value("servers", json()));
     if (status) taps_[id] = std::move(tap);
     return status;
   }
