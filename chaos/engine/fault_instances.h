@@ -9,6 +9,7 @@
 
 #include "chaos/engine/fault_record.h"
 #include "chaos/engine/faults.h"
+#include "chaos/engine/probe_stages.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::engine {
@@ -26,6 +27,7 @@ struct Instance : TrackedFault {
   std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
   std::string awaited;                            // the point of `after`, until it is passed
   std::string refusal;                            // why the engine itself last let a hit pass
+  std::unique_ptr<ProbeStages> stages;            // of a probe below the threshold
   std::string spared;                             // see FaultEngine::spared()
 
   [[nodiscard]] std::size_t fired() const {

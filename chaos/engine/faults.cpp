@@ -94,6 +94,8 @@ struct FaultEngine::State : FaultInstances {
       after(run_is_ending ? Duration{} : delay, [this] { undo_once(*this); });
     }
     void when_recovery_is_due(std::function<void()> action) override {
+      if (instance_.stages && !instance_.stages->is_over())
+        return instance_.stages->afterwards([this, action] { when_recovery_is_due(action); });
       if (recover.after_ms == kRecoverOnRequest)
         return state_.on_request.push_back(std::move(action));
       const Duration delay = milliseconds(recover.after_ms);
@@ -270,6 +272,7 @@ struct FaultEngine::State : FaultInstances {
       const std::string unseen = senders != nullptr ? senders->blind_spots(by.name) : "";
       if (!unseen.empty()) instance.why_not += "; " + unseen;
     }
+    if (instance.stages) instance.stages->give_up();
     instance.timer.reset();
     instance.phase = Phase::Over;
   }
@@ -330,7 +333,12 @@ struct FaultEngine::State : FaultInstances {
 
   void on_hit(const targets::Victim& by, const targets::Hit& hit) {
     Instance* instance = armed_by_id(hit.arm_id);
-    if (instance == nullptr) return points.release(by, hit);
+    if (instance == nullptr) {
+      for (const std::size_t position : active) {
+        if (instances[position].stages) instances[position].stages->on_hit(hit);
+      }
+      return points.release(by, hit);
+    }
     if (!instance->awaited.empty()) {
       pass_anchor(*instance, hit);
     } else if (lacks_first_fault(*instance)) {
@@ -469,7 +477,15 @@ struct FaultEngine::State : FaultInstances {
     for (const auto& one : instance.injections) {
       for (const auto& other : instance.injections) one->together.push_back(other.get());
     }
-    for (const auto& one : instance.injections) plan.fault->inject(*one);
+    TrackedInjection* last = nullptr;
+    if (const auto* rule = rule_of(instance); rule && experiment::goes_below_threshold(*rule)) {
+      last = instance.injections.front().get();
+      instance.stages =
+          std::make_unique<ProbeStages>(loop, *last, milliseconds(plan.recover.after_ms));
+    }
+    for (const auto& one : instance.injections) {
+      if (one.get() != last) plan.fault->inject(*one);
+    }
     injected();
   }
 
@@ -704,11 +720,14 @@ void FaultEngine::count_successes(std::uint64_t total) {
   state_->successes = total;
 }
 
-bool FaultEngine::probes() const {
-  return std::ranges::any_of(state_->active, [this](std::size_t position) {
-    const Instance& one = state_->instances[position];
-    return !one.probe.empty() && !one.is_over();
-  });
+std::size_t FaultEngine::begun_probes() const {
+  if (!state_->has_probes) return 0;
+  const auto& all = state_->instances;
+  const auto is_probe = [](const Instance& one) { return !one.probe.empty(); };
+  if (std::ranges::all_of(all, [&](const auto& one) { return !is_probe(one) || one.is_over(); }))
+    return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(
+      all, [&](const Instance& one) { return is_probe(one) && !one.injections.empty(); }));
 }
 
 bool FaultEngine::settled() const {

@@ -94,7 +94,8 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
   void undo_all();
   // How many operations have succeeded so far. A probe waits for one more after an earlier fault.
   void count_successes(std::uint64_t total);
-  [[nodiscard]] bool probes() const;  // a probe is in progress
+  // How many turns of probes have begun; 0 once all are over.
+  [[nodiscard]] std::size_t begun_probes() const;
   // No victim is on its way back.
   [[nodiscard]] bool settled() const;
   [[nodiscard]] std::size_t fired() const;

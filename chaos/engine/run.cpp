@@ -387,9 +387,10 @@ void Run::tick() {
   if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
   if (!faults_->settled()) faults_pending_at_ = now;
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
-  // A probe that began late is completed, because only the load can give it a result.
+  // Probes are completed, because only the load can give them a result. Each waits for restarts.
+  const auto probes = static_cast<std::int64_t>(faults_->begun_probes());
   const Duration overtime =
-      faults_->probes() ? subject_->return_limit() : seconds(waits ? settings_.overtime_s : 0);
+      probes > 0 ? subject_->return_limit() * probes : seconds(waits ? settings_.overtime_s : 0);
   const Duration length = seconds(e_.workload.duration_s) + overtime;
   if (stopped_ || load_time(now) >= length) return folder_->loop().stop();
   tick_->arm(now + kTick);

@@ -22,10 +22,6 @@ Found probe_keys_defect(const json& object, const SystemPlan& system) {
                                   " quorum, and this file has no `" + probe.workload + "`"};
 }
 
-bool goes_below_threshold(const FaultRule& rule) {
-  return !rule.probe.empty() && registry().at<ProbeKind>(rule.probe).below_threshold;
-}
-
 Found turn_keys_defect(const json& object, bool in_sequence) {
   if (!in_sequence && !object.contains("trigger")) return PlanDefect{"", "missing key 'trigger'"};
   if (!in_sequence && object.contains("during_recovery"))
@@ -181,6 +177,10 @@ Names parts_hit_by(const FaultRule& rule, const SystemPlan& system) {
     });
   }
   return out;
+}
+
+bool goes_below_threshold(const FaultRule& rule) {
+  return !rule.probe.empty() && registry().at<ProbeKind>(rule.probe).below_threshold;
 }
 
 bool takes_turns(const FaultRule& rule) {

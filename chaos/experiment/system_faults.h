@@ -47,4 +47,7 @@ struct MemberLimit {
 // Whether the taps have to know which messages belong to which operation.
 [[nodiscard]] bool follows_operations(const Experiment& experiment);
 
+// Whether it is a probe that leaves one member fewer than the threshold.
+[[nodiscard]] bool goes_below_threshold(const FaultRule& rule);
+
 }  // namespace roulette::chaos::experiment

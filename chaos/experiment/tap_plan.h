@@ -16,6 +16,8 @@ namespace roulette::chaos::experiment {
 struct PartPlan;
 
 inline constexpr std::size_t kMaxPointNameBytes = 256;
+// At a tap of a member of a quorum, the name of the first message of each signing session.
+inline constexpr char kSessionPoint[] = "session";
 
 // An entry of `taps.NAME.points`: the messages that pass all its tests get its name.
 struct OwnPoint {

@@ -62,6 +62,7 @@ struct WorkloadKind {
 struct QuorumPlan {
   std::vector<std::string> parts;  // the members
   std::uint32_t threshold = 1;
+  std::string nonce_field = {};  // the JSON member in which a member sends its nonce; may be empty
 };
 
 // What a workload changes of an exploration's scope (explore_scope.h) and footprint (footprint.h).

@@ -1,7 +1,8 @@
 // The outages of a service, as its clients saw them. Every workload and every view uses these.
 //
 // Invariant: an outage begins when an operation is first sent, and ends when that operation or a
-// later one succeeds. The success of an earlier operation does not end it, so a backlog counts.
+// later one succeeds, or with the last failure if nothing is waiting. The success of an earlier
+// operation does not end it, so a backlog counts.
 #pragma once
 
 #include <cstdint>

@@ -65,7 +65,7 @@ struct FaultLine : FaultFacts {
   void fields(FieldVisitor& field);
 };
 
-// Released records have no field for the next three, so these functions read the stored names.
+// Released records have no field for the next two, so these functions read the stored names.
 // The fault's trigger was a time, and not a step, a message or a call.
 [[nodiscard]] inline bool is_timed_point(std::string_view point) {
   return point.ends_with(".at_time");
@@ -74,11 +74,6 @@ struct FaultLine : FaultFacts {
 [[nodiscard]] inline bool is_scheduled_timed_point(std::string_view point) {
   return point.ends_with(".process.at_time");
 }
-// The victim is not a process or a tap, but "(chain)", "(client)" or "(procedure NAME)".
-[[nodiscard]] inline bool is_workload_victim(std::string_view name) {
-  return name.starts_with('(');
-}
-
 // The fields that a power loss adds to a fault's `proof` and to an `exited` event.
 void power_loss_fields(FieldVisitor& field, std::optional<power::PowerLoss>& loss);
 

@@ -58,6 +58,9 @@ struct TapMessage {
   std::string error = {};         // that replaced it: "HTTP 503"
   // Not recorded: the classes of error with which its tap can answer it (tap_error.h).
   std::vector<std::string> errors = {};
+  // Not recorded either: see chaos/tap/session_watch.h.
+  std::vector<std::uint64_t> ids = {};
+  std::string nonce = {};
 
   // Such a message has an earlier line too, as held.
   [[nodiscard]] bool never_arrived() const { return fate == "lost" || fate == kReplaced; }

@@ -6,4 +6,4 @@ chaos_module(FAST http2_protocol.cpp http_errors.cpp http_framer.cpp http_protoc
   running_taps.cpp socket_io.cpp sql_statement.cpp tap.cpp tap_address.cpp tap_channel.cpp
   tap_holder.cpp tap_link.cpp tap_network.cpp tap_protocol.cpp tap_sockets.cpp tls_protocol.cpp
   websocket_protocol.cpp)
-chaos_module(FAST link_calls.cpp)
+chaos_module(FAST link_calls.cpp session_watch.cpp)

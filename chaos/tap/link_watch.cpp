@@ -17,7 +17,8 @@ namespace {
 
 // "tcp.3" depends on the age of its connection.
 bool is_stable_alias(const std::string& name) {
-  return is_plain_word(name) && !consists_of(name.substr(name.rfind('.') + 1), "0123456789");
+  return is_plain_word(name) && name != experiment::kSessionPoint &&
+         !consists_of(name.substr(name.rfind('.') + 1), "0123456789");
 }
 
 }  // namespace

@@ -76,7 +76,8 @@ struct Tap::State final : TapGate {
   RecordBudget budget;
   std::optional<LinkWatch> observed;  // if the holder has asked for it
   FollowedOperations operations;
-  std::vector<HeldProcess> paused;  // or about to be
+  std::optional<SessionWatch> session_watch;  // likewise
+  std::vector<HeldProcess> paused;            // or about to be
   bool stopped = false;
 
   ~State() override {
@@ -112,6 +113,7 @@ struct Tap::State final : TapGate {
   FollowedOperations* followed() override {
     return operations.newest() == 0 ? nullptr : &operations;
   }
+  SessionWatch* sessions() override { return session_watch ? &*session_watch : nullptr; }
   bool observes() override { return observed.has_value(); }
   bool has_room() override { return memory < kMaxTapMemory; }
   bool holds(TapLink& link, record::TapMessage& message,
@@ -199,6 +201,8 @@ struct Tap::State final : TapGate {
       line["access"] = std::string(record::access_name(message.access));
     if (message.operation_us != 0) line["operation_us"] = message.operation_us;
     if (!message.error.empty()) line["error"] = message.error;
+    if (!message.ids.empty()) line["ids"] = message.ids;
+    if (!message.nonce.empty()) line["nonce"] = message.nonce;
     if (of != nullptr) {
       if (!message.errors.empty()) line["errors"] = message.errors;
       line["point"] = of->id;
@@ -311,6 +315,7 @@ struct Tap::State final : TapGate {
     budget = {};
     observed.reset();
     operations = {};
+    session_watch.reset();
     let_go_on();
     // Without points nothing that is released can be held again.
     std::vector<Point> left = std::exchange(points, {});
@@ -369,6 +374,10 @@ struct Tap::State final : TapGate {
     if (what == "follow") {
       operations.follow(order.at("t_us").get<std::int64_t>(),
                         order.at("marks").get<std::vector<std::string>>());
+      return "";
+    }
+    if (what == "watch-sessions") {
+      session_watch.emplace(order.at("nonce_field").get<std::string>());
       return "";
     }
     if (what == "define") return define(order);

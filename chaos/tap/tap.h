@@ -26,7 +26,7 @@ inline constexpr Duration kTapLease = seconds(2);
 inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open files is low
 inline constexpr std::size_t kMaxTapMemory = 256 * 1024 * 1024;
 // Of the control channel. A run refuses a tap of an older version.
-inline constexpr int kTapProtocol = 5;
+inline constexpr int kTapProtocol = 6;
 inline constexpr std::size_t kMaxTapPoints = 64;
 // As a point's occurrence: every matching message is held under a new, negative number, so that the
 // holder can count over several taps.

@@ -38,7 +38,9 @@ record::TapMessage message_of(const json& report, const std::string& tap) {
           record::access_named(report.value("access", std::string())),
           report.value("operation_us", std::int64_t{0}),
           report.value("error", ""),
-          report.value("errors", std::vector<std::string>{})};
+          report.value("errors", std::vector<std::string>{}),
+          report.value("ids", std::vector<std::uint64_t>{}),
+          report.value("nonce", "")};
 }
 
 }  // namespace
@@ -48,6 +50,7 @@ struct TapHolder::State {
   std::string name;
   Hooks hooks;
   std::optional<Observer> observer;
+  std::function<void()> on_sampling;
   std::unique_ptr<TapChannel> channel;
   std::string key;  // of the lease
   std::map<std::uint32_t, Healed> healing;
@@ -113,6 +116,11 @@ struct TapHolder::State {
     }
   }
 
+  void note_sampling() {
+    sampled = true;
+    if (on_sampling) on_sampling();
+  }
+
   void hear(const json& report) {
     try {
       const std::string what = report.at("told").get<std::string>();
@@ -135,7 +143,7 @@ struct TapHolder::State {
       else if (what == "status" && report.value("protocol", 1) < kTapProtocol)
         lose_it(std::string("it ") + kOutdatedTap);
       else if (what == "sampled")
-        sampled = true;
+        note_sampling();
       else if (what == "guarded")
         hooks.on_guarded(report.at("pid").get<pid_t>());
       else if (what == "lapsed")
@@ -262,6 +270,11 @@ void TapHolder::define(const std::vector<experiment::OwnPoint>& points) {
 void TapHolder::observe(Observer observer) {
   state_->observer = std::move(observer);
   state_->order({{"do", "observe"}});
+}
+
+void TapHolder::watch_sessions(const std::string& nonce_field, std::function<void()> on_sampling) {
+  state_->on_sampling = std::move(on_sampling);
+  state_->order({{"do", "watch-sessions"}, {"nonce_field", nonce_field}});
 }
 
 void TapHolder::follow(Instant requested, const std::vector<std::string>& marks) {

@@ -70,6 +70,8 @@ class TapHolder {
   void define(const std::vector<experiment::OwnPoint>& points);
   // Until the lease ends.
   void observe(Observer observer);
+  // Likewise: see session_watch.h. `on_sampling`: it no longer reports every message.
+  void watch_sessions(const std::string& nonce_field, std::function<void()> on_sampling);
   // The tap looks for the marks of this new operation.
   void follow(Instant requested, const std::vector<std::string>& marks);
   // Holds the `occurrence`-th message from now on that has the name `method`: a request, or an

@@ -268,6 +268,9 @@ void TapLink::act_on(Pipe& pipe, Framed&& framed, std::string_view behind) {
     message->answer = &pipe == &down_;
     if (FollowedOperations* followed = gate_.followed())
       calls_.describe(*message, framed.names, framed.payload, *followed);
+    if (SessionWatch* sessions = gate_.sessions())
+      sessions->describe(*message, framed.names, framed.payload, unanswered_,
+                         protocol_->awaits_answer());
     // A failed answer has no built-in point, and so none of the file's own.
     add_own_names(gate_.own_points(), framed.payload, message->bytes, !framed.names.points.empty(),
                   framed.names);

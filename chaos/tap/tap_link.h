@@ -18,6 +18,7 @@
 
 #include "chaos/tap/error_answers.h"
 #include "chaos/tap/link_calls.h"
+#include "chaos/tap/session_watch.h"
 #include "chaos/tap/tap_network.h"
 #include "chaos/tap/tap_protocol.h"
 #include "common/runtime/descriptor.h"
@@ -53,6 +54,8 @@ class TapGate {
   [[nodiscard]] virtual TapNetwork* network() { return nullptr; }
   // Null: no operation is followed.
   [[nodiscard]] virtual FollowedOperations* followed() { return nullptr; }
+  // Null: no member of a quorum is at this tap.
+  [[nodiscard]] virtual SessionWatch* sessions() { return nullptr; }
   // Whether seen() needs a message's `errors`. Otherwise only one that can be held has them.
   [[nodiscard]] virtual bool observes() { return false; }
   // Memory for messages is left.
@@ -169,6 +172,7 @@ class TapLink {
   Pipe up_, down_;
   std::unique_ptr<TapProtocol> protocol_;
   LinkCalls calls_;
+  UnansweredCalls unanswered_;
   std::span<const TapProtocolKind> untried_;        // empty once the protocol has been decided
   std::string why_unread_ = "an unknown protocol";  // while there is no protocol
   std::optional<std::int64_t> half_closed_since_us_;

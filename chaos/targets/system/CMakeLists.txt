@@ -14,4 +14,4 @@ chaos_module(address_locks.cpp
   network/nft_table.cpp network/part_network.cpp network/part_sockets.cpp network/site_distances.cpp
   process/held_monitor.cpp
   process/engine_container.cpp process/kill_hazard.cpp process/process_control.cpp
-  process/restarter.cpp process/systemd_unit.cpp stored_files.cpp)
+  process/restarter.cpp process/systemd_unit.cpp session_log.cpp stored_files.cpp)

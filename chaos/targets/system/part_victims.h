@@ -22,6 +22,7 @@
 #include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/part_disk.h"
+#include "chaos/targets/system/session_log.h"
 #include "chaos/targets/victim_capabilities.h"
 
 namespace roulette::chaos::targets {
@@ -59,6 +60,7 @@ struct SystemState {
                 [this](const std::string& what) { lose(what); }};
   std::unique_ptr<Carrier> carrier = {};  // with `via`; it uses the links of `places`
   OffLoop off_loop{loop};
+  SessionLog sessions{plan};
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {
     return run_dir + "/work/" + name + ".log";

@@ -242,6 +242,7 @@ Status SystemSubject::finish(const LastSteps& steps, const Say& say) {
                              system_.run_dir + "/events.ndjson", error);
   if (error) trouble("events.ndjson: " + error.message());
   system_.check(steps.export_records());
+  system_.check(system_.sessions.write(system_.run_dir, system_.loop.now()));
   system_.check(software_.survey_end(say));
   abandon();
   return system_.troubles.empty() ? Status{} : Error{ErrorKind::Preflight, system_.troubles};

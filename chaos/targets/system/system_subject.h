@@ -62,6 +62,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
     system_.plan.workload = std::move(workload);
   }
   void allow_faults();
+  [[nodiscard]] SessionLog& sessions() { return system_.sessions; }
   void renew_taps() { taps_.renew(); }
   // See TapPoints.
   [[nodiscard]] std::optional<std::uint64_t> answers_until_fault(

@@ -79,6 +79,7 @@ tap::TapHolder::Hooks TapPoints::hooks() {
   return {
       [this](const record::TapMessage& message) {
         count_pass(message);
+        system_.sessions.note_message(message);
         system_.observer->delivered(message);
         system_.observer->record(message);
       },
@@ -121,10 +122,17 @@ Status TapPoints::start_tap(const std::string& program, const experiment::TapPla
   auto held = tap::TapHolder::hold(system_.loop, tap.name, *control, hooks());
   if (!held) return held.error();
   taps_[tap.name] = std::move(held).value();
-  taps_[tap.name]->define(tap.points);
+  set_up(*taps_[tap.name], tap);
   // One that ends with the tool could not resume a part afterwards.
   if (guarding_.empty() && !tap.temporary) guarding_ = tap.name;
   return {};
+}
+
+void TapPoints::set_up(tap::TapHolder& holder, const experiment::TapPlan& tap) {
+  holder.define(tap.points);
+  if (!system_.sessions.follows(tap.name)) return;
+  holder.watch_sessions(system_.plan.workload->quorum_plan()->nonce_field,
+                        [this] { system_.sessions.note_missed_messages(system_.loop.now()); });
 }
 
 Status TapPoints::start_beside(const Say& say) {
@@ -142,7 +150,7 @@ Status TapPoints::start_remote(const experiment::TapPlan& tap, const Say& say) {
   auto made = std::make_unique<TapGroup>(system_.loop, tap, [&part] { return part.locations(); });
   TapGroup& group = *made;
   auto holder = tap::TapHolder::hold(system_.loop, tap.name, std::move(made), hooks());
-  holder->define(tap.points);
+  set_up(*holder, tap);
   if (const Status started = group.start(); !started)
     return started.error().with_context("tap " + tap.name);
   taps_[tap.name] = std::move(holder);
@@ -252,6 +260,7 @@ std::optional<std::uint64_t> TapPoints::answers_until_fault(
 void TapPoints::on_hit(std::int64_t number, const record::TapMessage& message) {
   const Arm fault = armed_.contains(number) ? armed_.at(number).arm : Arm{};
   const std::string victim = fault.victim;
+  system_.sessions.note_message(message);
   if (armed_.contains(number)) held_since_[number] = Instant{message.at_us};  // else it has left
   const tap::TapRoute& route = taps_.at(message.tap)->route();
   const auto trace = std::make_shared<std::optional<SenderTrace>>();

@@ -105,6 +105,7 @@ class TapPoints final : public Points, public Senders {
   [[nodiscard]] tap::TapHolder::Hooks hooks();
   [[nodiscard]] Status start_tap(const std::string& program, const experiment::TapPlan& tap);
   [[nodiscard]] Status start_remote(const experiment::TapPlan& tap, const Say& say);
+  void set_up(tap::TapHolder& holder, const experiment::TapPlan& tap);
   [[nodiscard]] Status start_guard(const std::string& program);
   void send(std::int64_t number);
   void count_pass(const record::TapMessage& message);

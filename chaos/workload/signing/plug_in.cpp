@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/plug_in.h"
 
 #include "chaos/engine/workload_runner.h"
+#include "chaos/experiment/input_completion.h"
 #include "chaos/experiment/retest_keys.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/workload/signing/explore/signing_cells.h"
@@ -21,7 +22,9 @@ experiment::RetestKeys signing_retest_keys() {
       {KeyRule::AtLeast, "signing.objectives.success_percent signing.least_commitments"},
       {KeyRule::Switch, "signing.conflicting_slots signing.form.low_s"},
       {KeyRule::Fixed, "signing.form.recovery_id"},
-      {KeyRule::Present, "signing.form signing.real_messages signing.real_messages.cosigner_keys"},
+      {KeyRule::Present,
+       "signing.quorum.nonce_field signing.form signing.real_messages "
+       "signing.real_messages.cosigner_keys"},
       // These are compared as objectives, or as what is under test.
       {KeyRule::Free,
        "signing.objectives.outage_ms signing.objectives.p99_ms signing.scheme signing.protocol "
@@ -41,6 +44,7 @@ void register_signing(experiment::Registry& registry) {
                engine::WorkloadRunner{.make = make_system_signing, .tries_first_operation = true});
   registry.add(kSigningKey, explore::WorkloadExplorer{signing_cells});
   registry.add(kThresholdProbe, threshold_probe_kind());
+  registry.add(kThresholdProbe, experiment::InputCompletion{complete_threshold_probes});
   registry.add(kRejoinProbe, rejoin_probe_kind());
 }
 

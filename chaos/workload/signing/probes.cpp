@@ -54,6 +54,30 @@ Names probe_victims(const json& object, const experiment::SystemPlan& system) {
   return all_but(system, quorum.threshold, static_cast<std::size_t>(member - quorum.parts.begin()));
 }
 
+std::uint32_t usual_hold_ms(const json& object, const SigningPlan& plan) {
+  return object.value("each_member", false) ? survivor_hold_ms(plan)
+                                            : plan.objectives.outage_ms + kProbeMarginMs;
+}
+
+// The rule's own, or else those that the members allow and no other threshold probe has.
+Names probe_signals(const json& rule, const json& all_rules, const experiment::SystemPlan& system) {
+  if (rule.contains("signal")) return {rule.at("signal").text()};
+  const auto holds_for_members = [&system](bool experiment::PartTarget::*ability) {
+    return std::ranges::all_of(system.parts, [&](const experiment::PartPlan& part) {
+      return part.target.*ability || !experiment::is_quorum_member(system, part.name);
+    });
+  };
+  Names out;
+  if (holds_for_members(&experiment::PartTarget::can_stay_down)) out.emplace_back("SIGKILL");
+  const bool has_silent_probe =
+      std::any_of(all_rules.begin(), all_rules.end(), [](const json& one) {
+        return one.value("probe", "") == kThresholdProbe && one.value("signal", "") == "SIGSTOP";
+      });
+  if (out.empty() || (holds_for_members(&experiment::PartTarget::pausable) && !has_silent_probe))
+    out.emplace_back("SIGSTOP");
+  return out;
+}
+
 void read_probe(const json& object, const experiment::SystemPlan& system,
                 experiment::FaultRule& rule) {
   if (rule.target.parts.empty()) rule.target.parts = probe_victims(object, system);
@@ -62,11 +86,8 @@ void read_probe(const json& object, const experiment::SystemPlan& system,
     return !part.is_started_by_run() && std::ranges::count(rule.target.parts, part.name) > 0;
   });
   if (supervised && !object.contains("signal")) rule.fault = fault::Fault("SIGSTOP");
-  const SigningPlan& plan = signing_plan(system);
-  const std::uint32_t usual_ms = object.value("each_member", false)
-                                     ? survivor_hold_ms(plan)
-                                     : plan.objectives.outage_ms + kProbeMarginMs;
-  rule.recover = {rule.fault->recoveries.front(), object.value("hold_ms", usual_ms)};
+  rule.recover = {rule.fault->recoveries.front(),
+                  object.value("hold_ms", usual_hold_ms(object, signing_plan(system)))};
   rule.gives_delay = true;
 }
 
@@ -162,6 +183,41 @@ std::vector<Names> survivor_turns(const experiment::SystemPlan& system) {
   std::vector<Names> out = turns_keeping(system, signing_plan(system).quorum.threshold - 1);
   if (entry_member(system)) out.resize(1);
   return out;
+}
+
+void complete_threshold_probes(const experiment::Experiment& written, json& extension) {
+  if (!extension.contains("faults")) return;
+  const experiment::SystemPlan& system = *written.system;
+  const json given = std::exchange(extension.at("faults"), json::array());
+  std::uint64_t added_ms = 0;
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    json rule = given.at(i);
+    if (rule.value("probe", "") != kThresholdProbe || rule.contains("target")) {
+      extension.at("faults").push_back(rule);
+      continue;
+    }
+    rule.emplace("each_member", true);
+    const std::uint64_t turns = rule.at("each_member") == true ? survivor_turns(system).size() : 1;
+    const std::uint64_t hold_ms = rule.value("hold_ms", usual_hold_ms(rule, signing_plan(system)));
+    std::uint64_t length_ms = 0;
+    for (const std::string& signal : probe_signals(rule, given, system)) {
+      json turn = rule;
+      turn["signal"] = signal;
+      if (turn.contains("trigger"))
+        turn["trigger"]["at_ms"] = rule.at("trigger").at("at_ms").get<std::uint64_t>() + length_ms;
+      extension.at("faults").push_back(turn);
+      length_ms += turns * hold_ms;
+    }
+    if (extension.at("faults").back() == given.at(i)) continue;
+    const experiment::FaultRule& before = written.faults.at(i);
+    const std::uint64_t planned_ms =
+        experiment::victim_sets(before, system).size() * before.recover.after_ms;
+    // A sequence ends with its last fault, so it can have room for the slowest failover.
+    const std::uint64_t room_ms = written.sequence ? 2 * length_ms : length_ms;
+    added_ms += room_ms - std::min(room_ms, planned_ms);
+  }
+  if (added_ms > 0)
+    extension.at("workload")["duration_s"] = written.workload.duration_s + (added_ms + 999) / 1000;
 }
 
 experiment::ProbeKind threshold_probe_kind() {

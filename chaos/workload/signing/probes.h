@@ -21,6 +21,10 @@ inline constexpr char kRejoinProbe[] = "member-rejoins";
 // Leaves exactly a quorum. Without a `member` it takes turns, until each has once been needed.
 [[nodiscard]] experiment::ProbeKind rejoin_probe_kind();
 
+// Unless the file says otherwise, each member is the survivor in turn, first with dead peers and
+// then with silent ones. The load and the later faults make room for that.
+void complete_threshold_probes(const experiment::Experiment& written, json& extension);
+
 // Of `each_member`: the victims of each turn, and how long a turn lasts by default.
 [[nodiscard]] std::vector<std::vector<std::string>> survivor_turns(
     const experiment::SystemPlan& system);

@@ -85,13 +85,14 @@ ServiceCall call_of(const std::string& key, const SigningRequest& request) {
 }  // namespace
 
 SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const SigningPlan& plan,
-                           signature::VerifyingKey key)
+                           signature::VerifyingKey key, targets::SessionLog* sessions)
     : service_(std::move(service)),
       endpoints_(experiment::endpoint_names(plan.client)),
       pointers_text_(joined(plan.signature_at, " and ",
                             [](const std::string& pointer) { return "\"" + pointer + "\""; })),
       key_(std::move(key)),
       check_(key_, plan),
+      sessions_(sessions),
       has_driver_(plan.client.driver.has_value()),
       member_error_(plan.member_error) {
   for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
@@ -106,11 +107,19 @@ void SignerClient::submit(std::size_t endpoint, const Operation& operation, Answ
   if (check_.has_messages())
     std::erase_if(call.values, [](const auto& one) { return one.first.starts_with("message_"); });
   call.own_connection = operation.own_connection;
-  service_->submit(endpoint, call,
-                   [this, request, done = std::move(done)](const Result<Reply>& reply) {
-                     if (!reply) return done(reply.error());
-                     done(answer_of(*reply, request));
-                   });
+  if (sessions_ != nullptr)
+    sessions_->note_request(
+        operation.key, {to_hex(request.digest), to_hex(signature::test_message(request.preimage))});
+  auto on_reply = [this, request, key = operation.key,
+                   done = std::move(done)](const Result<Reply>& reply) {
+    const Result<Answer> answer =
+        reply ? Result<Answer>(answer_of(*reply, request)) : reply.error();
+    if (sessions_ != nullptr)
+      sessions_->note_outcome(
+          key, {answer ? record::unflatten<SigningResult>(answer->result).signature : ""});
+    done(answer);
+  };
+  service_->submit(endpoint, call, std::move(on_reply));
 }
 
 void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/targets/system/session_log.h"
 #include "chaos/workload/client/service_client.h"
 #include "chaos/workload/operation.h"
 #include "chaos/workload/signing/answer_check.h"
@@ -23,7 +24,7 @@ namespace roulette::chaos::workload::signing {
 class SignerClient final : public Client {
  public:
   SignerClient(std::unique_ptr<ServiceClient> service, const SigningPlan& plan,
-               signature::VerifyingKey key);
+               signature::VerifyingKey key, targets::SessionLog* sessions = nullptr);
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
   void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
@@ -50,6 +51,7 @@ class SignerClient final : public Client {
   std::string pointers_text_;
   signature::VerifyingKey key_;
   AnswerCheck check_;
+  targets::SessionLog* sessions_;
   bool has_driver_;
   std::string member_error_;  // the only part of an error that the judge reads
   bool bad_commitments_ = false;

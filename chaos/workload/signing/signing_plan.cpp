@@ -145,6 +145,7 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   experiment::read_key(object, "protocol", out.protocol);
   experiment::read_key(object.at("quorum"), "parts", out.quorum.parts);
   experiment::read_key(object.at("quorum"), "threshold", out.quorum.threshold);
+  experiment::read_key(object.at("quorum"), "nonce_field", out.quorum.nonce_field);
   const json objectives = object.value("objectives", json::object());
   experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
@@ -280,6 +281,7 @@ std::string signing_terms_json(const SigningPlan& plan) {
   if (const auto key = test_key_of(plan)) out["public_key"] = to_hex(key->bytes());
   if (plan.objectives.p99_ms) out["p99_ms"] = *plan.objectives.p99_ms;
   if (plan.objectives.success_percent) out["success_percent"] = *plan.objectives.success_percent;
+  if (!plan.quorum.nonce_field.empty()) out["nonce_field"] = plan.quorum.nonce_field;
   if (!plan.member_error.empty()) out["member_error"] = plan.member_error;
   if (plan.least_commitments) out["least_commitments"] = *plan.least_commitments;
   if (plan.real_messages) out["real_messages"] = message_terms(plan);

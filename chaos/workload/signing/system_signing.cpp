@@ -57,7 +57,8 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     if (Status read = setup().key ? Status{} : read_test_key(say); !read) return read;
     auto service = open_client(loop_, setup().plan.client, {setup().run_dir + kDriverLog});
     if (!service) return service.error();
-    signer_ = std::make_unique<SignerClient>(std::move(service).value(), setup().plan, test_key());
+    signer_ = std::make_unique<SignerClient>(std::move(service).value(), setup().plan, test_key(),
+                                             &system_.sessions());
     return {};
   }
   // A group that has just signed has a leader, so a probe that finds none is wrong.
@@ -89,7 +90,10 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
 
   // ---- FaultObserver
   std::string why_no_faults() const override { return "no signature verified under the test key"; }
-  void before_fault() override { note_fault(); }
+  void before_fault() override {
+    system_.sessions().note_fault(loop_.now());
+    note_fault();
+  }
   void after_signal() override { note_change(); }
   void before_restart() override { note_restart(); }
   void recovered() override { note_change(); }

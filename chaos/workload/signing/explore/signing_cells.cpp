@@ -56,13 +56,12 @@ std::uint32_t threshold_hold_ms(const SigningPlan& plan, const ExploreScope& sco
                   std::max(scope.pause_ms, plan.objectives.outage_ms + kOutageMarginMs));
 }
 
-// With dead peers and with silent ones, as far as the scope and the members allow. Only a part that
-// the run starts is known to stay dead.
+// With dead peers and with silent ones, as far as the scope and the members allow.
 CellDraft threshold_cell(const experiment::SystemPlan& system, const ExploreScope& scope) {
   const std::uint32_t hold_ms = threshold_hold_ms(signing_plan(system), scope);
   const bool is_supervised =
       std::ranges::any_of(system.parts, [&](const experiment::PartPlan& part) {
-        return !part.is_started_by_run() && experiment::is_quorum_member(system, part.name);
+        return !part.target.can_stay_down && experiment::is_quorum_member(system, part.name);
       });
   std::vector<std::string> signals;
   if (!is_supervised && scope.allows(kDeadPeers)) signals.emplace_back(kDeadPeers);

@@ -165,6 +165,25 @@ bool signing_waited(const SigningHistory& history, const judge::Interval& time,
   });
 }
 
+// A dead member refuses connections, and a silent one times out. A signer may handle only one.
+void state_failover(const SigningJudgement& judged, const std::set<std::string>& while_dead,
+                    const std::set<std::string>& while_silent) {
+  constexpr char kClaim[] = "failover-of-every-member";
+  std::map<std::string, std::vector<std::string>> gaps;  // by the code of their finding
+  for (const std::string& member : judged.history.plan().quorum.parts) {
+    const bool dead = while_dead.contains(member), silent = while_silent.contains(member);
+    if (dead && silent)
+      judged.out.state(judge::Claim::shown(kClaim, 1));
+    else
+      gaps[dead     ? "failover-never-silent"
+           : silent ? "failover-never-dead"
+                    : "failover-not-shown"]
+          .push_back(member);
+  }
+  for (const auto& [code, members] : gaps)
+    judged.waive(kClaim, "faults", judge::Finding(code.c_str(), {{"members", members}}));
+}
+
 // A quick restart ends an outage in time even in a group that has no failover at all.
 void check_failover(const SigningJudgement& judged, const std::vector<judge::Interval>& able,
                     judge::Findings& findings) {
@@ -172,12 +191,14 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
   const QuorumPlan& quorum = history.plan().quorum;
   if (quorum.threshold == quorum.parts.size()) return;
   const std::int64_t least_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
-  std::set<std::string> unshown(quorum.parts.begin(), quorum.parts.end()), awaited;
+  std::set<std::string> while_dead, while_silent, awaited;
   const bool has_other_runs =
       history.experiment.sequence && record::is_explored(history.experiment.tags);
   for (const judge::FaultRecord& fault : history.faults) {
     const std::string part = history.part_of(fault.victim);
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
+    const bool is_silent = judge::pauses_victim(fault) || judge::hits_network(fault);
+    std::set<std::string>& shown = is_silent ? while_silent : while_dead;
     const std::int64_t from_us = fault.reaped_us.value_or(fault.sent_us);
     const std::int64_t to_us = fault.ready_us.value_or(judge::kForever) - kReadyLagUs;
     const std::int64_t signed_us = history.next_signature_us(from_us).value_or(judge::kForever);
@@ -187,7 +208,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
     if (fault.seen.texts.contains("container_id")) {
       const auto down = fault.seen.numbers.find(record::kSeenDownUntilUs);
       if (down != fault.seen.numbers.end() && signed_us < std::min(down->second, to_us))
-        unshown.erase(part);
+        shown.insert(part);
       const auto waited = [&](const judge::Interval& one) {
         return signing_waited(history, {std::max(one.from, fault.sent_us), std::min(one.to, to_us)},
                               least_us);
@@ -195,17 +216,15 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
       if (!has_other_runs && std::ranges::any_of(able, waited)) awaited.insert(part);
       continue;
     }
-    if (signed_us < to_us) unshown.erase(part);
+    if (signed_us < to_us) shown.insert(part);
     const auto first = std::ranges::lower_bound(history.wanted, from_us, {}, &Digest::sent_us);
     if (first != history.wanted.end() && to_us - (*first)->sent_us > least_us &&
         judge::one_contains(able, from_us, to_us))
       awaited.insert(part);
   }
-  if (unshown.empty()) return;
-  const std::vector<std::string> members(unshown.begin(), unshown.end());
-  judged.waive("failover-of-every-member", "faults",
-               judge::Finding("failover-not-shown", {{"members", members}}));
-  for (const std::string& member : members) {
+  state_failover(judged, while_dead, while_silent);
+  for (const std::string& member : quorum.parts) {
+    if (while_dead.contains(member) || while_silent.contains(member)) continue;
     if (awaited.contains(member))
       return findings.inconclusive({"signing-waited-for-member", {{"member", member}}});
   }

@@ -197,12 +197,15 @@ void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
 
 void report_unproven_returns(const SigningJudgement& judged) {
   constexpr char kClaim[] = "every-return-shown";
-  std::set<std::string> members;
+  std::set<std::string> members, rejoined;
+  for (const auto& [fault, signed_us] : judged.rejoined_us) rejoined.insert(fault->victim);
   for (const judge::FaultRecord& fault : judged.history.faults) {
     if (!member_returned(judged.history, fault)) continue;
+    // Every probe has victims of its own, so no number of probes could show all of their returns.
+    const bool is_excused = !fault.probe.empty() && rejoined.contains(fault.victim);
     if (judged.rejoined_us.contains(&fault))
       judged.out.state(judge::Claim::shown(kClaim, 1));
-    else
+    else if (!is_excused)
       members.insert(judged.history.part_of(fault.victim));
   }
   if (members.empty()) return;

@@ -30,14 +30,18 @@ std::optional<std::int64_t> stopped_us(const judge::Events& events,
 }
 
 // `restarted_us` is taken before the tool starts or resumes the part. A supervisor may restart a
-// killed part at any time, so only a part that the run starts itself is known to stay dead.
+// killed part at any time, so such a part is absent only for as long as it was seen to stay dead.
 judge::Interval proven_absence(const SigningHistory& history, const judge::FaultRecord& fault) {
   const experiment::PartPlan* part = judge::part_named(history, fault.victim);
   if (!fault.counts() || part == nullptr) return {};
   const bool paused = judge::pauses_victim(fault);
-  if (!paused && !part->is_started_by_run()) return {};
   const auto from_us = paused ? stopped_us(history.events, fault) : fault.reaped_us;
   if (!from_us) return {};
+  if (!paused && !part->is_started_by_run()) {
+    const auto down = fault.seen.numbers.find(record::kSeenDownUntilUs);
+    if (down == fault.seen.numbers.end()) return {};
+    return {*from_us, std::min(down->second, fault.ready_us.value_or(judge::kForever))};
+  }
   if (fault.restarted_us) return {*from_us, *fault.restarted_us};
   return judge::stays_down(fault) ? judge::Interval{*from_us, judge::kForever} : judge::Interval{};
 }

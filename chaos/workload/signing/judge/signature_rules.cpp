@@ -212,7 +212,10 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
   if (cosigned && !findings.failed()) findings.inconclusive(*cosigned);
   check_members_listed(judged);
+  const bool names_nonce = !plan.quorum.nonce_field.empty();
+  if (names_nonce) check_member_nonces(judged, findings);
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
+  if (names_nonce) return;
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
   if (!signatures_show_nonces(plan)) {
     findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}},

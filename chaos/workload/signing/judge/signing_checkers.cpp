@@ -110,6 +110,7 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
   count_digests(judged);
   apply_rules(judged);
+  note_sessions(judged);
   check_signature_form(judged);
   check_service_recovers(judged);
   report_unproven_returns(judged);

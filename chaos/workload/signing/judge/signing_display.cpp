@@ -83,6 +83,8 @@ void add_request(const SigningHistory& history, const SignRequest& request,
   if (!request.signature.empty()) result += " " + judge::short_hash(request.signature);
   const std::string& why = request.answered ? request.problem : request.error;
   if (!why.empty()) result += " (" + why + ")";
+  if (request.valid && digest.session)
+    result += ", made by " + joined(history.sessions[*digest.session].senders(), ", ");
   steps.push_back({request.answered_us, "client", result, history.where(request.answer_at)});
   // A finding about a nonce or a slot names what was signed.
   if (request.valid && history.plan().real_messages)
@@ -135,14 +137,15 @@ std::vector<judge::UnknownOutcome> unknown_outcomes(const SigningHistory& histor
 judge::Rows<std::vector<std::string>> request_table(const SigningHistory& history) {
   return [&history](const std::function<void(const std::vector<std::string>&)>& take) {
     take({"op", "intent", "purpose", "key", "endpoint", "intended_us", "invoked_us", "ended_us",
-          "outcome", "status", "digest", "slot", "signature", "problem"});
+          "outcome", "status", "digest", "slot", "signature", "problem", "members"});
     for (const SignRequest& one : history.requests) {
       const Digest& digest = history.digests[one.digest];
       take({std::to_string(one.op), one.intent, digest.purpose, one.key, one.coordinator,
             std::to_string(one.intended_us), std::to_string(one.invoked_us),
             std::to_string(one.answered_us), outcome_of(one),
             one.answered ? std::to_string(one.status) : "", digest.hex,
-            digest.slot ? std::to_string(*digest.slot) : "", one.signature, one.problem});
+            digest.slot ? std::to_string(*digest.slot) : "", one.signature, one.problem,
+            digest.session ? joined(history.sessions[*digest.session].senders(), " ") : ""});
     }
   };
 }

@@ -193,11 +193,36 @@ std::optional<std::int64_t> SigningHistory::last_signature_at(const std::string&
   return next == times->second.begin() ? std::nullopt : std::optional(*std::prev(next));
 }
 
+// Its lines only add evidence or violations, and a file that names a nonce needs them for a pass.
+void read_sessions(const std::string& run_dir, SigningHistory& history) {
+  if (!files::record_exists(run_dir + "/" + record::kSessionsRecord.path)) return;
+  std::map<std::string, std::size_t> digests;  // by key
+  for (const SignRequest& request : history.requests) digests[request.key.str()] = request.digest;
+  std::vector<Session>& sessions = history.sessions;
+  const auto take = [&](judge::Fields& fields, const std::string& kind, std::int64_t /*t_us*/) {
+    history.sessions_are_cut = kind == record::SessionLimitLine::kKind;
+    if (history.sessions_are_cut) return;
+    if (kind != record::SessionLine::kKind) return fields.fail("unknown record '" + kind + "'");
+    SessionMember line{fields.read<record::SessionLine>(), fields.at()};
+    if (!fields.good()) return;
+    if (sessions.empty() || sessions.back().members.back().session != line.session) {
+      sessions.emplace_back();
+      if (const auto digest = digests.find(line.key); digest != digests.end()) {
+        sessions.back().digest = digest->second;
+        history.digests[digest->second].session = sessions.size() - 1;
+      }
+    }
+    sessions.back().members.push_back(std::move(line));
+  };
+  judge::read_counted_file(run_dir, record::kSessionsRecord, history, take);
+}
+
 void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   SigningReader(history).read(run_dir, history);
   judge::read_common_records(run_dir, history, history.events);
   verify_signatures(history);
   read_earlier_signatures(run_dir, history);
+  read_sessions(run_dir, history);
   const auto terms = json::parse(experiment::terms_json(*history.experiment.system));
   history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
   history.tap_members = terms.value("tap_members", history.tap_members);

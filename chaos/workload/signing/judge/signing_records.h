@@ -17,6 +17,7 @@
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/judge/wording.h"
+#include "chaos/record/session_lines.h"
 #include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
@@ -49,6 +50,7 @@ struct Digest {
   std::int64_t intended_us = 0, sent_us = 0;  // of the first request
   std::int64_t until_us = 0;             // of the first valid signature, else of the last outcome
   std::optional<std::size_t> signed_by;  // the request that got that signature
+  std::optional<std::size_t> session;    // index into SigningHistory::sessions
   bool refused = false;                  // and never signed
 };
 
@@ -63,6 +65,18 @@ struct EarlierSignature {
   judge::At at;
   std::string digest;  // in hex
   SeriesSignature line;
+};
+
+struct SessionMember : record::SessionLine {
+  judge::At at;
+};
+
+// The members' messages for one digest, over all attempts at it.
+struct Session {
+  std::optional<std::size_t> digest;  // nothing: it ended before its messages showed one
+  std::vector<SessionMember> members;
+  // The members that sent a message, and were not only addressed.
+  [[nodiscard]] std::vector<std::string> senders() const;
 };
 
 struct SigningHistory : judge::RunRecords {
@@ -81,6 +95,8 @@ struct SigningHistory : judge::RunRecords {
     return tap_members.contains(victim) ? tap_members.at(victim) : victim;
   }
   std::vector<std::string> replicated;  // parts whose other pods have to take over
+  std::vector<Session> sessions;
+  bool sessions_are_cut = false;  // later messages are missing from them
   std::vector<EarlierSignature> earlier;
   SeriesTotals series;  // `earlier` has those of the compared signatures that match
   std::vector<RecordedLateTurns> late;
@@ -103,6 +119,8 @@ struct SigningHistory : judge::RunRecords {
                                                               std::int64_t until_us) const;
 };
 
+// After the requests. A session of an operation that is not among them has no digest.
+void read_sessions(const std::string& run_dir, SigningHistory& history);
 void read_signing_run(const std::string& run_dir, SigningHistory& history);
 [[nodiscard]] judge::CheckerList signing_checkers(const experiment::Experiment& experiment);
 

@@ -73,6 +73,12 @@ void find_earliest_slot_reuse(const SigningHistory& history, judge::InvariantRes
 // From the first request until the last response.
 [[nodiscard]] judge::Interval between(const SignRequest& first, const SignRequest& second);
 
+// ---- session_rules.cpp ----
+// A note on who made the signatures, if the run has sessions.
+void note_sessions(const SigningJudgement& judged);
+// For a file with `nonce_field`. A violation is one of `nonce-unique`.
+void check_member_nonces(SigningJudgement& judged, judge::Findings& findings);
+
 // ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
 [[nodiscard]] judge::Finding slot_signed_twice(const SigningHistory& history, std::int64_t slot,

@@ -1,8 +1,8 @@
 // The invariant `threshold-enforced`: see signing_rules.h.
 //
 // Invariant: a request without a signature proves something only with its controls. It reached a
-// running member, that member came to the end of its attempt, and the same URL signed before and
-// after.
+// running member, that member came to the end of its attempt, and the signer signed before and
+// after. A member's own URL, or a session at its tap, shows that it was reached.
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -28,6 +28,7 @@ enum class Reach : std::uint8_t {
   UnknownServer,
   SlowSigner,
   StillWaiting,
+  SignedByTooFew,
   NoControl,
   Evidence
 };
@@ -147,6 +148,79 @@ class ThresholdCheck {
       evidence_us_.push_back(digest->sent_us);
       longest_us_ = std::max(longest_us_, shortage.until_us - digest->sent_us);
     }
+    if (could_sign) take_sessions(shortage);
+  }
+
+  // Behind a gateway. The fresh digests test what it does without a quorum, and the sessions what
+  // it and the survivors do when the others stop answering.
+  void take_sessions(const Shortage& shortage) {
+    const judge::Interval time{shortage.stretch.time.from, shortage.until_us};
+    const auto is_fresh_and_sent = [&](const SignRequest& one) {
+      return history_.digests[one.digest].sent_us >= time.from &&
+             reached_signer(judged_, one, time.to);
+    };
+    if (std::ranges::none_of(history_.sent_in(time), is_fresh_and_sent)) return;
+    for (const Session& session : history_.sessions) {
+      for (const SessionMember& member : session.members) {
+        if (!is_left_alone(shortage, session, member)) continue;
+        const Reach reach = reach_in_session({std::max(member.first_us, time.from), time.to}, time);
+        Reach& known = reaches_[time.from];
+        known = std::max(known, reach);
+        if (reach != Reach::Evidence) continue;
+        tested_in(shortage).insert(member.member);
+        by_time_ = by_time_ || member.by_time;
+        findings_.checked();
+        evidence_us_.push_back(time.from);
+        longest_us_ = std::max(longest_us_, time.to - time.from);
+      }
+    }
+  }
+
+  // It was in an unsigned session during the shortage, or in the one at whose start that began.
+  [[nodiscard]] bool is_left_alone(const Shortage& shortage, const Session& session,
+                                   const SessionMember& member) const {
+    const std::int64_t from_us = shortage.stretch.time.from;
+    const auto was_cut_off = [&](const SessionMember& other) {
+      return other.held && shortage.stretch.absent.contains(other.member) &&
+             other.first_us <= from_us && other.last_us >= from_us - fault::kLatestAfterPoint.us;
+    };
+    const Digest* digest = session.digest ? &history_.digests[*session.digest] : nullptr;
+    return member.first_us < shortage.until_us &&
+           std::ranges::count(shortage.running, member.member) > 0 &&
+           (digest == nullptr || !digest->signed_by || digest->until_us >= shortage.until_us) &&
+           (is_within(member, {from_us, shortage.until_us}) ||
+            std::ranges::any_of(session.members, was_cut_off));
+  }
+
+  // The messages between the first and the last may be those of an attempt after the shortage.
+  static bool is_within(const SessionMember& member, const judge::Interval& time) {
+    return time.contains(member.first_us, member.first_us) ||
+           time.contains(member.last_us, member.last_us);
+  }
+
+  [[nodiscard]] Reach reach_in_session(const judge::Interval& waited,
+                                       const judge::Interval& shortage) const {
+    const ToolTime& tool = judged_.tool_time;
+    if (tool.counted_us(waited) - tool.doubtful_us(waited) <= history_.outage_limit_us())
+      return Reach::StillWaiting;
+    // An earlier digest may have been signed by a fallback, in a session that never showed it.
+    const auto is_unexplained = [&](const Digest* digest) {
+      return digest->signed_by && shortage.contains(digest->until_us, digest->until_us) &&
+             digest->until_us - shortage.from > enough_us_ &&
+             (!digest->session || history_.sessions[*digest->session].senders().size() <
+                                      history_.plan().quorum.threshold);
+    };
+    if (std::ranges::any_of(history_.wanted, is_unexplained)) return Reach::SignedByTooFew;
+    const std::int64_t returned_us =
+        *std::prev(std::ranges::upper_bound(returns_us_, shortage.from));
+    const bool has_controls =
+        history_.next_signature_us(returned_us).value_or(judge::kForever) <= shortage.from &&
+        history_.next_signature_us(shortage.to);
+    return has_controls ? Reach::Evidence : Reach::NoControl;
+  }
+
+  [[nodiscard]] std::set<std::string>& tested_in(const Shortage& shortage) {
+    return shortage.stretch.has_paused ? with_silent_peers_ : with_dead_peers_;
   }
 
   // Whether one of them has a URL of its own that signs, as a standby's does not.
@@ -197,7 +271,9 @@ class ThresholdCheck {
 
   [[nodiscard]] bool has_member_error(const SignRequest& request) const {
     const std::string& text = history_.plan().member_error;
-    return !text.empty() && request.problem.str().find(text) != std::string::npos;
+    // A gateway may have the same words, so the sessions decide where there are any.
+    return !text.empty() && history_.sessions.empty() &&
+           request.problem.str().find(text) != std::string::npos;
   }
 
   // A member that has just returned may still refuse everything.
@@ -210,8 +286,7 @@ class ThresholdCheck {
 
   // An error that came through a gateway does not say which of several members it is from.
   void credit(const Shortage& shortage, const SignRequest& request) {
-    std::set<std::string>& tested =
-        shortage.stretch.has_paused ? with_silent_peers_ : with_dead_peers_;
+    std::set<std::string>& tested = tested_in(shortage);
     if (const auto known = direct_.find(request.coordinator.str()); known != direct_.end())
       tested.insert(known->second.begin(), known->second.end());
     else if (shortage.running.size() == 1)
@@ -227,6 +302,7 @@ class ThresholdCheck {
     if (furthest == Reach::StillWaiting) return judge::Finding("member-still-waiting");
     if (furthest == Reach::SlowSigner)
       return {"probe-shorter-than-signing", {{"needed_ms", enough_us_ / 1000}}};
+    if (furthest == Reach::SignedByTooFew) return judge::Finding("signed-by-too-few");
     if (furthest == Reach::NoControl) return judge::Finding("refusal-without-control");
     return judge::Finding("nothing-fresh-reached-signer");
   }
@@ -254,6 +330,7 @@ class ThresholdCheck {
       waive({"threshold-peers-never-dead", {{"members", members_without(with_dead_peers_)}}});
     if (with_silent_peers_ != tested)
       waive({"threshold-peers-never-silent", {{"members", members_without(with_silent_peers_)}}});
+    if (by_time_) waive(judge::Finding("threshold-by-time"));
     add_to_headline();
   }
 
@@ -268,6 +345,7 @@ class ThresholdCheck {
   std::map<std::int64_t, Reach> reaches_;  // the furthest, by the start of a stretch
   std::set<std::string> with_dead_peers_, with_silent_peers_;  // the members that declined
   std::int64_t longest_us_ = 0;
+  bool by_time_ = false;  // some evidence is of a session without readable ids
 };
 
 }  // namespace
@@ -276,6 +354,7 @@ std::string threshold_untested(const std::vector<judge::Claim>& claims) {
   const judge::Claim* claim = judge::find_claim(claims, kEveryMemberClaim);
   if (claim == nullptr) return "threshold not tested";
   const auto words = [](const judge::Finding& gap) -> std::string {
+    if (gap.code == "threshold-by-time") return "beyond the times of messages";
     if (gap.code == "threshold-peers-never-dead") return "with dead peers";
     if (gap.code == "threshold-peers-never-silent") return "with silent peers";
     return "for " + joined(std::get<MemberNames>(gap.arguments.at("members")), ", ");

@@ -207,7 +207,8 @@ std::span<const judge::Wording> signing_wording() {
       {"threshold-endpoint-unknown",
        "no request below the threshold is known to have reached a running member, so a gateway or "
        "a driver may have declined them all",
-       "List each member's own address under `urls`; it must be that of its `ready`, to which you "
+       "Give each member a tap. Or list each member's own address under `urls`; it must be that of "
+       "its `ready`, to which you "
        "can add `tcp`. Or set `member_error` to a text that only a running member puts into its "
        "error."},
       {"member-still-waiting",
@@ -303,7 +304,44 @@ std::span<const judge::Wording> signing_wording() {
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
        "not be seen",
-       "Use a driver that reports each member's `commitments`."},
+       "Give each member a tap and set `quorum.nonce_field`, or use a driver that reports each "
+       "member's `commitments`."},
+      {"member-nonce-reused",
+       "{member} used the same `{field}` in the sessions of digest {first_digest} ({first}) and of "
+       "digest {digest}. This can reveal its share",
+       "Keep secret nonces in memory only, and never derive them from a counter that a restart or "
+       "a "
+       "restore can set back."},
+      {"nonce-field-not-seen", "no member sent a JSON member `{field}` in a session",
+       "Give each member a tap that can read its messages, and check `quorum.nonce_field`."},
+      {"member-nonces-missing", "no nonce was seen of: {members}",
+       "Add `probe: threshold-enforced`, in which each member has to sign."},
+      {"sessions-cut",
+       "the taps reported only a sample of the later messages, so nonces are missing",
+       "Use a lower `rate_per_s` or a shorter load."},
+      {"sessions-seen",
+       "the taps show who made {count#signature}: {members}. The rounds are: {rounds}",
+       "Aim a fault at a round with `trigger: {round: NAME}`."},
+      {"sessions-by-time",
+       "the taps could read no digest, so only bytes and times are known. They show who was "
+       "contacted while one request was in flight, for {count#signature}: {members}",
+       "Put the taps behind the programs that encrypt, or turn encryption off for the test."},
+      {"threshold-by-time",
+       "the survivors are known to have been asked only from the times of unreadable messages",
+       "Put the taps behind the programs that encrypt, or turn encryption off for the test."},
+      {"signed-by-too-few",
+       "an earlier digest was signed while too few members were up, and its session has fewer "
+       "members than the threshold",
+       "Check whether the signer falls back to a whole key when a member stops answering, and that "
+       "every connection between members has a tap."},
+      {"failover-never-silent",
+       "failover was shown only for a dead member, and not for one that times out: {members}",
+       "Add `probe: threshold-enforced`, or pause each of these members for longer than "
+       "`outage_ms`."},
+      {"failover-never-dead",
+       "failover was shown only for a silent member, and not for a dead one: {members}",
+       "Add `probe: threshold-enforced`, or kill each of these members and keep it down for longer "
+       "than `outage_ms`."},
       {"messages-from-driver",
        "a driver built the signed messages (hash: {hash}); the judge verified them, but cannot "
        "check the driver's refusals or that it returned every signature"},
@@ -314,10 +352,10 @@ std::span<const judge::Wording> signing_wording() {
        "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
        "fallback would not be seen",
        "Make the probe last longer than the signer's slowest timeout or fallback."},
-      {"threshold-members-untested",
-       "not shown to refuse below the threshold: {members}. Add `each_member: true` to the probe, "
-       "and list each member's own address under `urls`",
-       "Add `each_member: true` to the probe, and list each member's own address under `urls`."},
+      {"threshold-members-untested", "not shown to refuse below the threshold: {members}",
+       "Remove `each_member` and `target` from the probe, and give each member a tap or list its "
+       "own "
+       "address under `urls`."},
       {"threshold-peers-never-dead",
        "not shown to refuse when their peers are dead: {members}. That needs a probe with `signal: "
        "SIGKILL`, and members that the run starts itself",
