@@ -6,7 +6,7 @@ roulette_test(NAME test_system TIER unit
           system_waiting_test.cpp system_strength_test.cpp system_off_loop_test.cpp
           canary_segment_test.cpp system_tap_follow_test.cpp system_start_test.cpp
           system_carry_test.cpp system_pods_test.cpp compose_test.cpp system_leaving_test.cpp
-          image_upgrade_test.cpp masks_test.cpp compose_data_test.cpp
+          image_upgrade_test.cpp masks_test.cpp compose_data_test.cpp system_sessions_test.cpp
   LINK roulette_test_runs)
 
 # The clients of the payment and signing workloads, and the judge of payments.
