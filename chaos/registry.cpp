@@ -36,6 +36,8 @@ void register_faults(Registry& out) {
   fault::register_pod_removal(out);
   fault::register_network_faults(out);
   fault::procedure::register_procedures(out);
+  fault::register_slow_cpu(out);
+  fault::register_fill_disk(out);
 }
 
 Registry built_in_plug_ins() {

@@ -48,6 +48,8 @@ struct PartTarget {
 
   // ---- faults besides a kill; its control has the capability (targets/system/capabilities.h) ----
   bool pausable = false;
+  // An agent reaches its volumes. With the second, it also knows them without `data.dir`.
+  bool has_volumes = false, lists_volumes = false;
   bool removable = false;
   bool on_nodes = false;
   bool upgradable = false, replaces_images = false;

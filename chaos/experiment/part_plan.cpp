@@ -88,6 +88,9 @@ std::optional<CallPoint> call_anchor_of(const FaultRule& rule) {
 }
 
 bool has_disposable_data(const PartPlan& part) {
+  if (part.target.has_volumes)
+    return (part.disposable || part.data.disposable) &&
+           (part.target.lists_volumes || part.data.dir.starts_with('/'));
   return part.is_started_by_run() && !part.is_remote() && part.data.disposable;
 }
 
@@ -112,17 +115,33 @@ std::string call_point_defect(const SystemPlan& system, const CallPoint& point) 
 
 std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const FaultRule& rule) {
   const bool power = rule.fault->watches_writes;
-  if (!power && !targets::takes_records(rule.recover.how)) return std::nullopt;
-  const std::string at = power ? "/signal" : "/recover/how";
-  const std::string name = power ? rule.fault->name : targets::recover_name(rule.recover.how);
+  const bool fills = rule.fault->fills_disk;
+  if (!power && !fills && !targets::takes_records(rule.recover.how)) return std::nullopt;
+  const std::string at = power ? "/signal" : fills ? "/do" : "/recover/how";
+  const std::string name =
+      power || fills ? rule.fault->name : targets::recover_name(rule.recover.how);
   const std::string remedy = "`data: {dir: PATH, disposable: true}`";
   const std::vector<const PartPlan*> victims = possible_victim_parts(system, rule);
   // Where the run chooses the victim, a fault that finds one without such data is not proven.
-  const auto is_fit = [](const PartPlan* part) { return has_disposable_data(*part); };
+  const auto is_fit = [&](const PartPlan* part) {
+    return has_disposable_data(*part) &&
+           (!part->target.has_volumes || fills || rule.fault->name == "SIGKILL");
+  };
   if (is_found_late(rule.target.part) && std::ranges::any_of(victims, is_fit)) return std::nullopt;
   for (const PartPlan* part : victims) {
+    if (is_fit(part)) continue;
+    if (part->target.has_volumes && !power) {
+      if (has_disposable_data(*part))
+        return PlanDefect{"/signal", name + " needs a container that is kept down: use SIGKILL"};
+      return PlanDefect{at,
+                        name + " destroys data of " + part->name + ": allow that with " +
+                            (part->target.lists_volumes
+                                 ? "`disposable: true`"
+                                 : remedy + ", where PATH is absolute and inside the container")};
+    }
     if (part->is_remote())
-      return PlanDefect{at, name + " applies only to a part on this machine: use SIGKILL"};
+      return PlanDefect{at, name + " applies only to a part on this machine" +
+                                (power ? "" : ", a Compose service or a pod") + ": use SIGKILL"};
     if (!part->is_started_by_run())
       return PlanDefect{at, name + " applies only to a part that the run starts: give " +
                                 part->name + " a `command` and " + remedy};
@@ -143,8 +162,12 @@ void allow(PartPlan& part, const FaultRule& rule) {
   part.needs.node_loss |= rule.fault->network == fault::NetworkAction::LoseNode;
   part.needs.network |= rule.fault->network.has_value();
   part.signals.pause |= rule.fault->effect == fault::FaultEffect::Pauses;
+  part.needs.slowing |= rule.fault->slows_cpu;
+  part.signals.pause |= part.needs.slowing;
+  part.needs.keeps_down |= rule.fault->name == "SIGKILL" && rule.recover.keeps_down;
   if (!has_disposable_data(part)) return;
-  part.needs.power_loss |= rule.fault->watches_writes;
+  part.needs.filling |= rule.fault->fills_disk;
+  part.needs.power_loss |= rule.fault->watches_writes && !part.is_remote();
   part.needs.wipe |= rule.recover.how == targets::RecoverHow::Wiped;
   part.needs.rollback |= rule.recover.how == targets::RecoverHow::RolledBack;
   part.signals.pause |= part.needs.rollback;  // while its data is copied

@@ -57,7 +57,9 @@ struct Redirect {
 // What else the faults may do to a part.
 struct PartNeeds {
   bool power_loss = false, wipe = false, rollback = false;  // to its data directory
-  bool file_points = false, send_points = false;            // at its system calls
+  bool filling = false;                                     // likewise
+  bool keeps_down = false, slowing = false;
+  bool file_points = false, send_points = false;  // at its system calls
   bool observed = false;  // its system calls are recorded, if they can be intercepted
   bool explored = false;  // so are its syncs and renames after a restart
   bool eviction = false, deletion = false;  // of one of its pods
@@ -68,6 +70,7 @@ struct PartNeeds {
   std::vector<Redirect> redirects = {};     // set by the run
 
   [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }
+  [[nodiscard]] bool uses_volumes() const { return wipe || rollback || filling; }
   [[nodiscard]] bool intercepts_calls() const {
     return power_loss || file_points || send_points || !redirects.empty();
   }
@@ -76,7 +79,7 @@ struct PartNeeds {
 
 // `data:` of a part: the only directory that a disk fault may change.
 struct DataPlan {
-  std::string dir;  // empty: the part has none
+  std::string dir;  // of a container, a path inside it; empty: its volumes, or none
   bool disposable = false;
   std::string experiment_file = {};  // set by with_part_signals(); it must not be inside `dir`
 };

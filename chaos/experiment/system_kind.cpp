@@ -82,6 +82,7 @@ void read_own_system(const json& extension, Experiment& out) {
     if (system->sequence && rule.during_recovery) system->sequence->during_recovery.push_back(i);
     rule.recover.after_ms = recovery_delay_ms(out, rule, rule.target.part);
     rule.recover.keeps_down = rule.recover.how == targets::RecoverHow::None ||
+                              targets::takes_records(rule.recover.how) ||
                               (rule.gives_delay && rule.recover.after_ms > 0);
   }
 }

@@ -133,6 +133,10 @@ Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPla
     return PlanDefect{"/signal", part.name +
                                      " is of a kind that cannot be paused: write `signal: "
                                      "SIGKILL`, or aim this fault at another part"};
+  if (rule.fault->slows_cpu && !part.target.pausable)
+    return PlanDefect{"/do", part.name +
+                                 " is of a kind that cannot be paused, so it cannot be slowed: aim "
+                                 "this fault at another part"};
   if (rule.fault->network && !part.is_remote())
     return PlanDefect{"/target", part.name +
                                      " shares this machine's network: put a tap on the connection "
@@ -276,7 +280,7 @@ Found duration_defect(const FaultRule& rule, const Experiment& e) {
 
 Found blast_radius_defect(const FaultRule& rule, const Experiment& e) {
   if (rule.target.mode != TargetMode::All || !rule.target.part.empty()) return std::nullopt;
-  if (rule.fault->network == fault::NetworkAction::Delay) return std::nullopt;
+  if (rule.fault->effect == fault::FaultEffect::Slows) return std::nullopt;
   const MemberLimit limit = member_limit(e);
   for (const auto& victims : victim_sets(rule, *e.system)) {
     const auto down = static_cast<std::uint32_t>(std::ranges::count_if(

@@ -78,8 +78,9 @@ struct FaultTraits {
   std::vector<FaultTarget> targets;
   std::vector<targets::RecoverHow> recoveries;  // the first is the default
   std::vector<FaultParameter> parameters = {};
-  bool watches_writes = false;  // the victim must run under chaos/base/power
-  bool intermittent = false;    // the victim serves at times, and counts as down until it is over
+  bool watches_writes = false;                 // the victim must run under chaos/base/power
+  bool slows_cpu = false, fills_disk = false;  // it needs targets::Starves
+  bool intermittent = false;  // the victim serves at times, and counts as down until it is over
   // It follows a crash, with `during_recovery`, and that victim stays down until it is over.
   bool precedes_restart = false;
   // It completes the operations that the workload holds back, so earlier holds must have ended.

@@ -85,6 +85,19 @@ class TakesRecords {
                                             std::uint32_t fault_id) = 0;
 };
 
+// It can leave a running victim short of processor time or of disk space.
+class Starves {
+ public:
+  virtual ~Starves() = default;
+  // It runs for `percent` of the time, until the second call or a signal to it. That call returns
+  // for how long it was seen to be stopped.
+  [[nodiscard]] virtual Status slow_down(const Victim& victim, std::uint32_t percent) = 0;
+  [[nodiscard]] virtual Result<Duration> end_slowing(const Victim& victim) = 0;
+  // Returns the bytes that were written before a write failed for lack of space.
+  [[nodiscard]] virtual Result<std::uint64_t> fill_disk(const Victim& victim) = 0;
+  [[nodiscard]] virtual Status free_disk(const Victim& victim) = 0;
+};
+
 // It must know of faults that end no victim: those of the chain, a client or the network. Without
 // this, such a fault is always allowed.
 class TracksWorkloadFaults {

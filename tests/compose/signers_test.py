@@ -1,7 +1,9 @@
 """A signer group of three services, with nothing but its own `x-roulette`."""
+import json
 import unittest
 
 import stack
+from run_tool import records, run_folder
 
 
 class Signers(stack.StackTest):
@@ -14,6 +16,30 @@ class Signers(stack.StackTest):
         faults = {cell["fault"] for cell in explored["cells"] if cell["id"] in finding["cells"]}
         self.assertTrue(faults & {"SIGKILL", "SIGTERM", "rolling-restart"}, finding)
         self.check_nothing_is_left()
+
+    def proven_fault(self, mounts, part, fault):
+        """Runs one fault on signer-1, whatever the verdict."""
+        (self.folder / "compose.override.yaml").write_text(json.dumps({
+            "services": {"signer-1": {"user": "0", **mounts}},
+            "x-roulette": {"parts": {"signer-1": {"disposable": True, **part}}, "faults": [
+                {"target": {"part": "signer-1"}, "trigger": {"at_ms": 6000}, **fault}]}}))
+        self.start("run", "compose.yaml", "--runs", "runs").communicate()
+        (line,) = records(run_folder(self.folder / "runs") / "faults.ndjson")
+        self.assertTrue(line["proven"], self.log())
+        self.check_nothing_is_left()
+        return json.dumps(line)
+
+    def test_volumes_are_replaced_while_the_member_is_kept_down(self):
+        line = self.proven_fault({"volumes": ["/data"]}, {}, {
+            "signal": "SIGKILL", "recover": {"how": "rolled-back", "after_ms": 1000}})
+        self.assertIn("down_until_us", line)
+
+    def test_a_member_is_slowed(self):
+        self.proven_fault({}, {}, {"do": "slow-cpu", "cpu_percent": 20, "for_ms": 2000})
+
+    def test_a_file_system_of_its_own_is_filled(self):
+        self.proven_fault({"tmpfs": ["/data:size=4m"]}, {"data": {"dir": "/data"}},
+                          {"do": "fill-disk", "for_ms": 1000})
 
     def test_the_correct_group_passes(self):
         explored = self.explore(0, "--minutes", "30")

@@ -22,6 +22,7 @@ RUN_UNTIL_STOPPED = {"agent", "canary", "node", "serve", "tap serve", "up"}
 IN_TOOLS_CHECK = {
     "target compose": "compose",
     "target pods": "kubernetes",
+    "fault fill-disk": "compose",
     "fault evict-pod": "kubernetes",
     "fault delete-pod": "kubernetes",
     "fault lose-node": "kubernetes",

@@ -85,6 +85,12 @@ class Signals(WithService):
         self.assertFalse(self.sigterm.exists())
         self.verify_bundle(run, "pass")
 
+    def test_a_container_is_slowed_and_then_kept_down(self):
+        run = self.run_faults(self.kubernetes(),
+                              {"do": "slow-cpu", "cpu_percent": 30, "for_ms": 1500},
+                              {**KILL, "trigger": {"at_ms": 6000}, "recover": {"after_ms": 1000}})
+        self.assertIn("down_until_us", (run / "faults.ndjson").read_text())
+
     def test_a_paused_container_continues_and_then_handles_sigterm(self):
         self.run_faults(self.kubernetes(), pause(500),
                         {"signal": "SIGTERM", "trigger": {"at_ms": 5000}})

@@ -72,6 +72,21 @@ class Group(unittest.TestCase):
         verdict = json.loads((run / "verdict.json").read_text())
         self.assertEqual(verdict["faults"]["proven"], 1, done.stderr)
 
+    def test_slowed(self):
+        done = self.run_tool(self.arguments([
+            {"target": {"part": "signer-1"}, "trigger": {"at_ms": 1500}, "do": "slow-cpu",
+             "cpu_percent": 20, "for_ms": 1500}], 5))
+        (fault,) = records(run_folder(self.runs) / "faults.ndjson")
+        self.assertEqual((fault["victim"], fault["proven"]), ("signer-1", True), done.stderr)
+
+    def test_a_shared_file_system_is_not_filled(self):
+        (self.data / "1").mkdir(parents=True)
+        done = self.run_tool(self.arguments([
+            {"target": {"part": "signer-1"}, "trigger": {"at_ms": 1500}, "do": "fill-disk",
+             "for_ms": 500}], 5))
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertRegex(done.stderr, "not on a writable volume|a file system of its own")
+
     def test_tool_dies(self):
         pause = {"target": "sender", "trigger": {"point": f"signer-1.send({self.ports[1]}).before"},
                  "signal": "SIGSTOP", "recover": {"how": "continue", "after_ms": 60_000}}

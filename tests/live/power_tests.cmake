@@ -5,6 +5,8 @@ tool_test(NAME "where no power can be cut, a run that wants it is refused before
   TIMEOUT 60 COMMAND power_test.py Power.test_refused)
 tool_test(NAME "a power loss and a rollback at a part's fsync are proven" TIMEOUT 120
   COMMAND power_parts_test.py Group.test_proven)
+tool_test(NAME "a slowed part is proven, and a shared file system is not filled" TIMEOUT 120
+  COMMAND power_parts_test.py Group.test_slowed Group.test_a_shared_file_system_is_not_filled)
 tool_test(NAME "a part that is paused at a send serves again when the tool is killed" TIMEOUT 120
   COMMAND power_parts_test.py Group.test_tool_dies)
 tool_test(NAME "a disk fault is refused without a disposable folder or without seccomp" TIMEOUT 120

@@ -162,6 +162,26 @@ TEST_CASE("no fault is proven by a record in which nothing happened") {
   }
 }
 
+TEST_CASE("a slowdown is proven only by enough stopped time") {
+  FaultFacts facts;
+  facts.parameters = {{"for_ms", 1000}, {"cpu_percent", 20}};
+  facts.restarted_us = 1'000'000;
+  facts.seen.numbers["stopped_us"] = 400'000;
+  CHECK_FALSE(find_fault("slow-cpu")->defect(facts, {false, "signer", true}).has_value());
+  facts.seen.numbers["stopped_us"] = 399'999;
+  CHECK(find_fault("slow-cpu")->defect(facts, {false, "signer", true}).has_value());
+}
+
+TEST_CASE("a full disk is proven only if it has lasted") {
+  FaultFacts facts;
+  facts.parameters = {{"for_ms", 1000}};
+  facts.seen.numbers["filled_bytes"] = 4096;
+  facts.restarted_us = 1'000'000;
+  CHECK_FALSE(find_fault("fill-disk")->defect(facts, {false, "signer", true}).has_value());
+  facts.restarted_us = 999'999;
+  CHECK(find_fault("fill-disk")->defect(facts, {false, "signer", true}).has_value());
+}
+
 TEST_CASE("a chain fault is proven only by answers of the node that show its effect") {
   using Txids = std::vector<std::string>;
   const Txids paid{"aa"}, none;

@@ -18,7 +18,7 @@ BUILT_IN_FAULTS = """SIGKILL SIGTERM SIGSTOP power-loss lose-request lose-answer
     reorganise lag orphan confirm duplicate late-retry overdraw evict-pod delete-pod partition
     outbound-partition inbound-partition connection-reset black-hole lose-node network-delay
     error-answer reject-broadcast procedure undo-procedure interrupt-procedure upgrade
-    downgrade""".split()
+    downgrade slow-cpu fill-disk""".split()
 NAMED_FAULT = re.compile(r"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""", re.ASCII)
 SYSTEM_KEY = re.compile(r"""(^ *(- +)?|[{,]\s*)["']?system["']? *:""", re.MULTILINE)
 

@@ -134,7 +134,7 @@ Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& expl
     folders.insert(folder);
   }
   for (const experiment::PartPlan& part : explored.system->parts) {
-    if (part.data.dir.empty()) continue;
+    if (part.data.dir.empty() || part.target.has_volumes) continue;
     // A run cannot notice that: its ports are free, and it sees no process outside.
     const fs::path folder = targets::resolved_path(part.data.dir);
     if (const std::string user = targets::other_user_of(folder); !user.empty())

@@ -38,7 +38,7 @@ experiment::PartTarget read_service_part(const json& part, const experiment::Pla
   experiment::PartTarget out;
   out.own = service;
   out.remote = out.own_network = out.is_container = out.pausable = out.replaces_images = true;
-  out.can_stay_down = true;
+  out.can_stay_down = out.has_volumes = out.lists_volumes = true;
   out.replicated = service.replicas > 1;
   if (!out.replicated && !service.replica) out.service_name = service.name;
   const auto* stack = experiment::place_plan<ComposePlan>(places);

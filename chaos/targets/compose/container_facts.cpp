@@ -119,6 +119,9 @@ Result<ContainerFacts> read_container_facts(const json& inspected) try {
   read_labels(member_or_null(config, "Labels"), out);
   read_health_check(config, out);
   read_networks(inspected, out);
+  for (const json& mount : member_or_null(inspected, "Mounts"))
+    out.mounts.push_back({string_member(mount, "Source"), string_member(mount, "Destination"),
+                          string_member(mount, "Type") == "volume", mount.value("RW", false)});
   return out;
 } catch (const json::exception& error) {
   return Error{

@@ -37,6 +37,12 @@ struct ContainerFacts {
   std::set<std::string> aliases;                     // in lower case, with its service and its name
   std::map<std::uint16_t, std::uint16_t> published;  // TCP: this machine's port -> its own
 
+  struct Mount {
+    std::string source, target;
+    bool is_volume = false, is_writable = false;
+  };
+  std::vector<Mount> mounts;
+
   std::vector<std::string> health_check;  // a command; empty: it has none
   Duration health_limit = seconds(30);
   bool is_healthy = false;  // as the engine has last found it

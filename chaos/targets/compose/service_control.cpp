@@ -24,6 +24,7 @@ namespace roulette::chaos::targets::compose {
 namespace {
 
 constexpr Duration kHealthInterval = milliseconds(250);
+constexpr Duration kVolumeCallLimit = milliseconds(1500);  // blocks the loop: below a tap's lease
 constexpr Duration kHealthLifetime = seconds(1);
 
 using Replicas = std::vector<ProjectContainer*>;
@@ -80,6 +81,7 @@ class ServiceControl final : public PartControl,
                              public ReportsReadiness,
                              public Pausable,
                              public KeepsDown,
+                             public HasVolumes,
                              public ReplacesImages,
                              public Located,
                              public ChoosesVictims,
@@ -209,6 +211,18 @@ class ServiceControl final : public PartControl,
     return std::ranges::all_of(replicas(), [this](ProjectContainer* one) {
       return project().ask(*one, "watch") && one->state.kept_down;
     });
+  }
+
+  Result<json> ask_volumes(const std::string& step) override {
+    const Replicas all = replicas();
+    if (all.size() != 1)
+      return Error{ErrorKind::Refused,
+                   "a disk fault needs a part with one container: name it with `replica`"};
+    const Result<std::vector<std::string>> dirs = data_directories(all.front()->facts);
+    if (!dirs) return dirs.error();
+    return project().link()->ask(kComposeAgentService, "volumes",
+                                 {{"id", all.front()->facts.id}, {"step", step}, {"dirs", *dirs}},
+                                 kVolumeCallLimit);
   }
 
   Result<Incarnation> end_one(const char* operation, int number) {
@@ -351,6 +365,38 @@ class ServiceControl final : public PartControl,
     auto* opened = places_.find<ProjectConnection>();
     return opened == nullptr || opened->link() == nullptr ? Replicas()
                                                           : opened->containers_of(service());
+  }
+
+  // A running container that writes to the same place would lose its data too.
+  std::string other_writer(const ContainerFacts& own, const std::string& source) const {
+    for (const ProjectContainer& other : project().containers()) {
+      if (other.facts.id == own.id || !other.facts.runs() || source.empty()) continue;
+      for (const ContainerFacts::Mount& mount : other.facts.mounts) {
+        if (mount.is_writable && mount.source == source) return name_of(&other);
+      }
+    }
+    return "";
+  }
+
+  Result<std::vector<std::string>> data_directories(const ContainerFacts& own) const {
+    const std::string& stated = part_.data.dir;
+    const std::string remedy = ": set `data.dir` to the path of a volume that only this part uses";
+    if (stated.empty() && !project().plan().shared.empty())
+      return Error{ErrorKind::Refused, "`compose.share` may name one of its volumes" + remedy};
+    std::vector<std::string> out;
+    for (const ContainerFacts::Mount& mount : own.mounts) {
+      if (stated.empty() ? !mount.is_volume || !mount.is_writable
+                         : !(stated + "/").starts_with(mount.target + "/"))
+        continue;
+      if (const std::string other = other_writer(own, mount.source); !other.empty())
+        return Error{
+            ErrorKind::Refused,
+            std::string(other).append(" writes to ").append(mount.target + " too" + remedy)};
+      out.push_back(mount.target);
+    }
+    if (!stated.empty()) return std::vector{stated};
+    if (out.empty()) return Error{ErrorKind::Refused, "it has no writable volume" + remedy};
+    return out;
   }
 
   Hazards hazards() const {

@@ -63,6 +63,7 @@ class PodControl final : public PartControl,
                          public ReportsReadiness,
                          public Pausable,
                          public KeepsDown,
+                         public HasVolumes,
                          public Removable,
                          public ReplacesImages,
                          public Located,
@@ -226,6 +227,24 @@ class PodControl final : public PartControl,
     };
     return !kept_down_.empty() && watch_->failure().empty() &&
            kept_down_.size() == watch_->pods().size() && std::ranges::all_of(kept_down_, is_down);
+  }
+
+  Result<json> ask_volumes(const std::string& step) override {
+    if (step == "open") {
+      const std::vector<PodFacts> pods = watch_->pods();
+      if (pods.size() != 1)
+        return Error{ErrorKind::Refused,
+                     "a disk fault needs a part with one pod: name it with `pod`"};
+      with_volumes_ = pods.front();
+    }
+    const Result<agent::Link*> link = agent_on(with_volumes_.node);
+    if (!link) return link.error();
+    return (*link)->ask("container", "volumes",
+                        {{"id", with_volumes_.container_id},
+                         {"part", part_.name},
+                         {"step", step},
+                         {"dirs", json::array({part_.data.dir})}},
+                        kPodCallLimit);
   }
 
   void expect_return(bool /*force*/) override {
@@ -691,6 +710,7 @@ class PodControl final : public PartControl,
 
   experiment::PartPlan part_;
   Places& places_;
+  PodFacts with_volumes_;  // the pod whose volumes were opened last
   std::function<void()> on_change_ = [this] { on_change(); };
   mutable std::unique_ptr<PodWatch> watch_;  // null until check_start() has succeeded
   CurlClient client_;

@@ -121,7 +121,7 @@ experiment::PartTarget read_pod_part(const json& part, const experiment::PlacePl
   experiment::PartTarget out;
   out.own = pods;
   out.remote = out.own_network = true;
-  out.pausable = out.on_nodes = out.replaces_images = true;
+  out.has_volumes = out.pausable = out.on_nodes = out.replaces_images = true;
   out.removable = pods.replaceable.value_or(true);
   out.replicated = pods.pod.empty();
   out.victims = pods.victims;

@@ -12,6 +12,6 @@ chaos_module(address_locks.cpp
   network/delay_line.cpp network/echo_probe.cpp network/network_map.cpp
   network/network_namespace.cpp network/network_service.cpp network/network_side.cpp
   network/nft_table.cpp network/part_network.cpp network/part_sockets.cpp network/site_distances.cpp
-  process/held_monitor.cpp
+  data_volumes.cpp part_throttle.cpp process/held_monitor.cpp
   process/engine_container.cpp process/kill_hazard.cpp process/process_control.cpp
   process/restarter.cpp process/systemd_unit.cpp session_log.cpp stored_files.cpp)

@@ -86,6 +86,14 @@ class KeepsDown {
   [[nodiscard]] virtual bool is_still_down() = 0;
 };
 
+// An agent reaches the volumes of its only container.
+class HasVolumes {
+ public:
+  virtual ~HasVolumes() = default;
+  // The agent's reply to this step of DataVolumes::carry_out().
+  [[nodiscard]] virtual Result<json> ask_volumes(const std::string& step) = 0;
+};
+
 // Its orchestrator can be asked to stop and replace it.
 class Removable {
  public:

@@ -89,7 +89,7 @@ std::string place_defect(const fs::path& dir, const experiment::SystemPlan& syst
   }
   if (!run_dir.empty() && encloses(resolved_path(run_dir), dir)) return "it is in the run folder";
   for (const experiment::PartPlan& other : system.parts) {
-    if (other.name != part.name && !other.data.dir.empty() &&
+    if (other.name != part.name && !other.data.dir.empty() && !other.target.has_volumes &&
         (encloses(dir, other.data.dir) || encloses(resolved_path(other.data.dir), dir)))
       return "it overlaps the data directory of " + other.name;
   }

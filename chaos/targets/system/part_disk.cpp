@@ -5,14 +5,18 @@
 #include <memory>
 #include <utility>
 
+#include <unistd.h>
+
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/data_directory.h"
 #include "chaos/targets/system/part_victims.h"
+#include "common/base/json_text.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
 constexpr Duration kCheckInterval = milliseconds(5);
+constexpr std::chrono::seconds kVolumeStepLimit{120};
 
 }  // namespace
 
@@ -38,7 +42,70 @@ Status PartDisk::check() const {
   return unused_.get();
 }
 
+Result<DataExtent> PartDisk::on_volumes(std::string step) {
+  const auto until = std::chrono::steady_clock::now() + kVolumeStepLimit;
+  for (; std::chrono::steady_clock::now() < until; step = "wait") {
+    const Result<json> reply =
+        remote_ != nullptr
+            ? remote_->ask_volumes(step)
+            : local_.carry_out({{"step", step}, {"dirs", json::array({dir_.string()})}},
+                               ::getpid());
+    if (!reply) return reply.error().with_context("part " + part_.plan().name);
+    if (!reply->contains("busy"))
+      return DataExtent{unsigned_member(*reply, "files"), unsigned_member(*reply, "bytes")};
+    meanwhile_();
+  }
+  return Error{ErrorKind::Io, "part " + part_.plan().name + ": its volumes do not respond"};
+}
+
+Result<DataExtent> PartDisk::open_for(const std::string& step) {
+  const Result<DataExtent> opened = on_volumes("open");
+  return opened ? on_volumes(step) : opened;
+}
+
+Status PartDisk::prepare() {
+  const experiment::PartNeeds& needs = part_.plan().needs;
+  if (needs.filling || remote_ != nullptr) {
+    const Result<DataExtent> usable = open_for(needs.filling ? "can_fill" : "close");
+    if (!usable) return usable.error();
+  }
+  return needs.rollback ? keep_copy() : Status{};
+}
+
+void PartDisk::before_kill() {
+  if (remote_ == nullptr || !part_.plan().needs.changes_data()) return;
+  const Result<DataExtent> opened = on_volumes("open");
+  opened_ = opened ? Status{} : opened.error();
+}
+
+Result<std::uint64_t> PartDisk::fill() {
+  const Result<DataExtent> filled = open_for("fill");
+  if (filled) return filled->bytes;
+  static_cast<void>(release());
+  return filled.error();
+}
+
+Status PartDisk::release() {
+  const Result<DataExtent> closed = on_volumes("close");
+  return closed ? Status{} : closed.error();
+}
+
+void PartDisk::restarts() {
+  before_power_loss_.reset();
+  // An open volume cannot be detached from its node.
+  if (std::exchange(opened_, std::nullopt).has_value()) static_cast<void>(on_volumes("leave"));
+}
+
+Result<DataExtent> PartDisk::copy_data() {
+  if (remote_ != nullptr) return open_for("copy");
+  Result<DataCopy> copy = DataCopy::of(dir_, meanwhile_);
+  if (!copy) return copy.error();
+  copy_ = std::move(copy).value();
+  return copy_.extent();
+}
+
 void PartDisk::ended(std::function<void()> checked) {
+  if (remote_ != nullptr) return;
   unused_ = std::async(std::launch::async, check_data_unused, part_.plan());
   checked_ = std::move(checked);
   if (checked_) await_check();
@@ -58,15 +125,13 @@ Status PartDisk::keep_copy() {
   while (!*paused)  // the pause has a timeout
     static_cast<void>(system_.loop.run_until([&] { return paused->has_value(); }, kPartEndLimit));
   const Status stopped = paused->value_or(Status{});
-  Result<DataCopy> copy = stopped ? DataCopy::of(dir_, meanwhile_) : stopped.error();
+  const Result<DataExtent> copy = stopped ? copy_data() : stopped.error();
   if (Status resumed = part_.go_on(); !resumed) return resumed;
   if (!copy) return copy.error().with_context(context);
-  copy_ = std::move(copy).value();
-  const DataExtent size = copy_.extent();
   system_.record({.kind = record::PartLine::kCopied,
                   .part = part_.plan().name,
-                  .files = size.files,
-                  .bytes = size.bytes});
+                  .files = copy->files,
+                  .bytes = copy->bytes});
   return {};
 }
 
@@ -86,28 +151,44 @@ power::PowerLoss PartDisk::lose_power() {
   return lost;
 }
 
-Status PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
-  if (Status safe = check(); !safe) return safe;
+Result<DataExtent> PartDisk::replace_data(RecoverHow how) {
+  if (remote_ != nullptr) {
+    const Status opened = opened_.value_or(Error{ErrorKind::Refused, "it was not kept down"});
+    if (!opened) return opened.error();
+    return on_volumes(recover_name(how));
+  }
+  if (const Status safe = check(); !safe) return safe.error();
   const bool wipes = how == RecoverHow::Wiped;
   const DataCopy nothing;
   const DataCopy& older = wipes ? nothing : copy_;
-  const Result<DataExtent> changes = !before_power_loss_ ? older.changes_in(dir_, meanwhile_)
-                                     : wipes             ? before_power_loss_->since_empty
-                                                         : before_power_loss_->since_copy;
+  Result<DataExtent> changes = !before_power_loss_ ? older.changes_in(dir_, meanwhile_)
+                               : wipes             ? before_power_loss_->since_empty
+                                                   : before_power_loss_->since_copy;
+  if (!changes || changes->files == 0) return changes;
+  const Status replaced = older.put_into(dir_, meanwhile_);
+  if (CallWatch* watch = part_.call_watch()) watch->settle();
+  if (!replaced) return replaced.error();
+  return changes;
+}
+
+Status PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
+  const Result<DataExtent> changes = replace_data(how);
   if (!changes) return changes.error();
   if (changes->files == 0)
-    return Error{ErrorKind::Refused,
-                 dir_.string() + (wipes ? " is empty" : " has not changed since the run began") +
-                     ", so the fault would prove nothing: check `data.dir`, or inject it later"};
-  Status replaced = older.put_into(dir_, meanwhile_);
-  if (CallWatch* watch = part_.call_watch()) watch->settle();
-  if (replaced)
-    system_.record({.kind = recover_name(how),
-                    .part = part_.plan().name,
-                    .fault_id = fault_id,
-                    .files = changes->files,
-                    .bytes = changes->bytes});
-  return replaced;
+    return Error{
+        ErrorKind::Refused,
+        (remote_ == nullptr ? dir_.string() : "the data of " + part_.plan().name) +
+            (how == RecoverHow::Wiped ? " is empty" : " has not changed since the run began") +
+            ", so the fault would prove nothing: check `data.dir`, or inject it later" +
+            (how == RecoverHow::Wiped
+                 ? ""
+                 : "; if the part writes nothing while it works, use `wiped`")};
+  system_.record({.kind = recover_name(how),
+                  .part = part_.plan().name,
+                  .fault_id = fault_id,
+                  .files = changes->files,
+                  .bytes = changes->bytes});
+  return {};
 }
 
 }  // namespace roulette::chaos::targets

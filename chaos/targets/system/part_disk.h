@@ -1,8 +1,9 @@
-// The disk faults of one part: power loss, wiped and rolled-back (docs/guides/faults.md).
+// The disk faults of one part: power loss, wiped, rolled-back and fill-disk
+// (docs/guides/faults.md).
 //
-// Invariants: the data directory is checked (data_directory.h) before every change, and is changed
-// only while the part is down. A wipe or rollback that would take nothing away is an error, so that
-// its fault is not proven.
+// Invariants: the data directory is checked (data_directory.h, data_volumes.h) before every change,
+// and its files are changed only while the part is down. A wipe or rollback that would take nothing
+// away is an error, so that its fault is not proven.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include "chaos/base/power/power_loss.h"
 #include "chaos/targets/recovery.h"
 #include "chaos/targets/system/data_copy.h"
+#include "chaos/targets/system/data_volumes.h"
 #include "chaos/targets/system/part.h"
 
 namespace roulette::chaos::targets {
@@ -27,8 +29,14 @@ class PartDisk {
 
   // While the part does not run.
   [[nodiscard]] Status check() const;
-  // Pauses the part and copies its data, for rollbacks. Runs the loop.
-  [[nodiscard]] Status keep_copy();
+  // Once the part serves: checks its volumes, and copies its data for rollbacks. Runs the loop.
+  [[nodiscard]] Status prepare();
+  // A container's volumes can be found only while it runs.
+  void before_kill();
+  // Returns how many bytes it took.
+  [[nodiscard]] Result<std::uint64_t> fill();
+  // Undoes that.
+  [[nodiscard]] Status release();
   // The part has ended. Looks for other users of its directory on another thread, because the loop
   // also sends the load. `checked`, if given, is called from the loop when that is done.
   void ended(std::function<void()> checked);
@@ -37,10 +45,16 @@ class PartDisk {
   // The part has ended. `how` is Wiped or RolledBack.
   [[nodiscard]] Status take_data(RecoverHow how, std::uint32_t fault_id);
   // The part is started again.
-  void restarts() { before_power_loss_.reset(); }
+  void restarts();
 
  private:
   void await_check();
+  [[nodiscard]] Status keep_copy();
+  [[nodiscard]] Result<DataExtent> copy_data();
+  [[nodiscard]] Result<DataExtent> replace_data(RecoverHow how);
+  // A step of DataVolumes, in the part's agent or here. Blocks.
+  [[nodiscard]] Result<DataExtent> on_volumes(std::string step);
+  [[nodiscard]] Result<DataExtent> open_for(const std::string& step);
 
   SystemState& system_;
   Part& part_;
@@ -50,6 +64,9 @@ class PartDisk {
   std::function<void()> checked_;
   runtime::Timer timer_;
   DataCopy copy_;
+  HasVolumes* remote_ = part_.control().as<HasVolumes>();  // may be null
+  DataVolumes local_;
+  std::optional<Status> opened_;  // by before_kill()
   // What the part had done is measured before a power loss undoes some of it.
   struct Changes {
     Result<DataExtent> since_empty, since_copy;

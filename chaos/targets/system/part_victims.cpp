@@ -78,7 +78,7 @@ PartVictims::PartVictims(SystemState& system, TapPoints& taps) : system_(system)
     const std::string log = system.log_of(part.name);
     Member& member =
         members_.try_emplace(part.name, system.loop, part, log, &system.places).first->second;
-    if (part.needs.changes_data())
+    if (part.needs.changes_data() || part.needs.filling)
       member.disk = std::make_unique<PartDisk>(system, member.part, [this] { taps_.renew(); });
   }
 }
@@ -101,9 +101,7 @@ Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled
     if (const Result<Incarnation> now = member.part.find()) expect(member, *now);
     say("part " + name + ": " + *found);
     for (const std::string& warning : member.part.warnings()) say("warning: " + warning);
-    if (Status kept = member.part.plan().needs.rollback ? member.disk->keep_copy() : Status{};
-        !kept)
-      return kept;
+    if (Status kept = member.disk ? member.disk->prepare() : Status{}; !kept) return kept;
   }
   return {};
 }
@@ -207,6 +205,8 @@ int PartVictims::signal(const Victim& victim, int number) {
 }
 
 int PartVictims::kill_and_keep_down(const Victim& victim) {
+  if (const auto& disk = members_.at(victim.name).disk; disk && system_.faults_allowed)
+    disk->before_kill();
   return end_part(victim.name, Transition::Dying,
                   [](Part& part, const Part::Done& gone) { return part.kill_and_keep_down(gone); });
 }
@@ -241,6 +241,7 @@ int PartVictims::end_part(const std::string& name, Transition transition,
   observer.before_fault();
   taps_.renew();
   Member& member = members_.at(name);
+  if (member.throttle) static_cast<void>(member.throttle->end());
   member.is_witness = observer.is_witness(member.part);
   if (member.is_witness) observer.before_witness_ends(name);
   const Status sent = send(member.part, [this, name](const Status& gone) { on_gone(name, gone); });
@@ -369,6 +370,30 @@ Status PartVictims::take_records(const Victim& victim, RecoverHow how, std::uint
   return taken;
 }
 
+Status PartVictims::slow_down(const Victim& victim, std::uint32_t percent) {
+  Member& member = members_.at(victim.name);
+  if (!member.up || member.throttle || member.part.control().as<Pausable>() == nullptr)
+    return Error{ErrorKind::Refused, victim.name + " is down, paused or slowed already"};
+  member.throttle = std::make_unique<PartThrottle>(system_.loop, member.part, percent);
+  member.was_paused = true;
+  return {};
+}
+
+Result<Duration> PartVictims::end_slowing(const Victim& victim) {
+  return std::exchange(members_.at(victim.name).throttle, nullptr)->end();
+}
+
+Result<std::uint64_t> PartVictims::fill_disk(const Victim& victim) {
+  Member& member = members_.at(victim.name);
+  if (!member.part.plan().needs.filling)
+    return Error{ErrorKind::Refused, victim.name + " has no disposable data directory"};
+  return member.disk->fill();
+}
+
+Status PartVictims::free_disk(const Victim& victim) {
+  return members_.at(victim.name).disk->release();
+}
+
 void PartVictims::leave_down(const Victim& victim) {
   members_.at(victim.name).left_down = true;
 }
@@ -379,6 +404,7 @@ int PartVictims::pause(const std::string& name) {
   system_.observer->before_fault();
   taps_.renew();
   Member& member = members_.at(name);
+  if (member.throttle) static_cast<void>(member.throttle->end());
   const std::optional<ProcessFacts> found = member.part.local_process();
   const bool own = member.part.belongs_to_run(), remote = member.part.plan().is_remote();
   if (remote) {
@@ -517,6 +543,7 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
 
 void PartVictims::restore(const std::string& name) {
   Member& member = members_.at(name);
+  if (member.throttle) static_cast<void>(member.throttle->end());
   if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
   const auto has_ended = [&] {
     return member.transition == Transition::None && !member.without_power;

@@ -22,6 +22,7 @@
 #include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/part_disk.h"
+#include "chaos/targets/system/part_throttle.h"
 #include "chaos/targets/system/session_log.h"
 #include "chaos/targets/victim_capabilities.h"
 
@@ -81,6 +82,7 @@ class PartVictims final : public Victims,
                           public SwitchesBuilds,
                           public SwitchesImages,
                           public TakesRecords,
+                          public Starves,
                           public TracksWorkloadFaults {
  public:
   // What a fault has ordered, until the part is seen to be gone or paused.
@@ -97,13 +99,14 @@ class PartVictims final : public Victims,
     Part part;
     bool up = false, is_witness = false;
     Transition transition = Transition::None;
-    pid_t paused = 0;                // or about to be; kRemotePid for a remote part
-    bool faulted = false;            // and not back since
-    bool awaited = false;            // on_back() will be called
-    bool started = false;            // by the run, in place of its supervisor
-    bool left_down = false;          // by `recover: {how: none}`
-    bool without_power = false;      // until its end is reported
-    std::unique_ptr<PartDisk> disk;  // if a fault may change its data
+    pid_t paused = 0;                        // or about to be; kRemotePid for a remote part
+    bool faulted = false;                    // and not back since
+    bool awaited = false;                    // on_back() will be called
+    bool started = false;                    // by the run, in place of its supervisor
+    bool left_down = false;                  // by `recover: {how: none}`
+    bool without_power = false;              // until its end is reported
+    std::unique_ptr<PartDisk> disk;          // if a fault may change its data
+    std::unique_ptr<PartThrottle> throttle;  // while it is slowed
     bool was_restarted = false, was_paused = false, has_lost_data = false;  // by this run
     bool may_be_paused = false;  // its last resumption has failed
     bool has_survivors = false;  // the end of the run could not stop it
@@ -154,6 +157,10 @@ class PartVictims final : public Victims,
   [[nodiscard]] Status keep_records(const Victim& /*victim*/) override { return {}; }
   [[nodiscard]] Status take_records(const Victim& victim, RecoverHow how,
                                     std::uint32_t fault_id) override;
+  [[nodiscard]] Status slow_down(const Victim& victim, std::uint32_t percent) override;
+  [[nodiscard]] Result<Duration> end_slowing(const Victim& victim) override;
+  [[nodiscard]] Result<std::uint64_t> fill_disk(const Victim& victim) override;
+  [[nodiscard]] Status free_disk(const Victim& victim) override;
 
   [[nodiscard]] std::vector<Part*> parts();
   // Once start_checks() has found nothing.

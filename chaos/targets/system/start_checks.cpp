@@ -96,7 +96,7 @@ void add_part_checks(const StartCheckContext& context, Part& part, std::vector<S
   const SystemPlan& plan = context.places.plan();
   const CheckedItem item{CheckedKind::Part, part.plan().name};
   const bool may_execute = !context.places.is_dry_run();
-  if (part.plan().needs.changes_data()) {
+  if (part.plan().needs.changes_data() && !part.plan().target.has_volumes) {
     out.push_back({item, [&plan, &part, run_dir = context.run_dir] {
                      return check_data_directory(plan, part.plan(), run_dir);
                    }});

@@ -65,6 +65,7 @@ class ContainerSupervisor final : public agent::Service {
     const auto found = containers_.find(id);
     if (found == containers_.end())
       return reply(Error{ErrorKind::Usage, "the container is not watched"});
+    if (operation == "volumes") return reply(found->second->on_volumes(arguments));
     const Result<ContainerState> state = found->second->carry_out(operation, arguments);
     reply(state ? Result<json>(json(*state)) : state.error());
   }

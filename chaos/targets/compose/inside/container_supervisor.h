@@ -51,6 +51,7 @@ ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, starts,
 //   end {}                        the run ends in order
 // Every other operation has the container's `id`, which is also the topic of its ContainerState.
 //   find_node {id, engine}        replies {found, regtest, port, problem}, and needs no `watch`
+//   volumes {id, step, dirs}      see DataVolumes::carry_out()
 // The others reply a ContainerState:
 //   watch WatchedContainer
 //   signal {id, process, number}  SIGKILL to all its processes; for SIGTERM, its stop signal to the

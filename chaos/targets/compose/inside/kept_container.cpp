@@ -98,6 +98,16 @@ Result<ContainerState> KeptContainer::carry_out(const std::string& operation,
   return published_;
 }
 
+Result<json> KeptContainer::on_volumes(const json& request) {
+  const std::lock_guard lock(mutex_);
+  const std::string step = string_member(request, "step");
+  if (step == "open" && (!process_ || process_->gone()))
+    return Error{ErrorKind::Preflight, "its process has ended"};
+  if ((step == "wiped" || step == "rolled-back") && !state_.kept_down)
+    return Error{ErrorKind::Refused, "it is not kept down"};
+  return volumes_.carry_out(request, process_ ? process_->facts().pid : 0);
+}
+
 Status KeptContainer::act(const std::string& operation, const json& arguments) {
   const bool is_named = process_ && !process_->gone() && !state_.held &&
                         string_member(arguments, "process") == state_.process;
@@ -162,6 +172,7 @@ Status KeptContainer::keep_down() {
 
 // For the engine, it ends only now.
 void KeptContainer::let_restart() {
+  volumes_.finish();
   if (std::exchange(monitor_, nullptr)) down_since_ = instant_now();
 }
 

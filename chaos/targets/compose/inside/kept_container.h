@@ -20,6 +20,7 @@
 #include "chaos/targets/compose/inside/container_probes.h"
 #include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/inside/start_counter.h"
+#include "chaos/targets/system/data_volumes.h"
 #include "chaos/targets/system/process/held_monitor.h"
 #include "chaos/targets/system/process/restarter.h"
 
@@ -40,6 +41,7 @@ class KeptContainer {
   // An operation of container_supervisor.h.
   [[nodiscard]] Result<ContainerState> carry_out(const std::string& operation,
                                                  const json& arguments);
+  [[nodiscard]] Result<json> on_volumes(const json& request);
   // From now on it has its own image, is resumed, and is started whenever it is down.
   void restore();
   [[nodiscard]] bool is_restored();
@@ -85,6 +87,7 @@ class KeptContainer {
   std::unique_ptr<Standby> resumer_;
   std::unique_ptr<HeldMonitor> monitor_;  // while it is kept down
   std::optional<StartWatch> start_;       // while it is down
+  DataVolumes volumes_;
   StartCounter starts_;
   Instant down_since_, next_question_, next_details_, addresses_until_, held_until_;
   std::optional<Instant> kill_at_;         // it is being restarted

@@ -40,6 +40,12 @@ json agent_container(const std::string& image, AgentPowers powers) {
     if (!powers.network) capabilities.push_back("SYS_PTRACE");
     capabilities.push_back("DAC_READ_SEARCH");
   }
+  if (powers.volumes) {
+    if (!powers.network && !powers.credentials) capabilities.push_back("SYS_PTRACE");
+    // These change the files of another user, and restore their owners and modes.
+    for (const char* name : {"DAC_OVERRIDE", "CHOWN", "FOWNER", "FSETID"})
+      capabilities.push_back(name);
+  }
   return {{"name", "agent"},
           {"image", image},
           {"imagePullPolicy", "IfNotPresent"},
@@ -78,14 +84,17 @@ json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers, const st
     pod["containers"][0]["volumeMounts"].push_back(
         {{"name", "runtime"}, {"mountPath", kAgentRuntimeSocket}});
   }
-  // The runtime's default profile forbids a signal to a container's monitor (held_monitor.h).
-  if (powers.signals)
-    pod["containers"][0]["securityContext"]["appArmorProfile"]["type"] = "Unconfined";
   // Kubernetes refuses this setting beside SYS_ADMIN.
   if (!powers.network) pod["containers"][0]["securityContext"]["allowPrivilegeEscalation"] = false;
   // A service mesh's sidecar would keep the pod running after the agent has gone.
   json metadata{{"labels", labels}, {"annotations", {{"linkerd.io/inject", "disabled"}}}};
   metadata["labels"]["sidecar.istio.io/inject"] = "false";
+  // The runtime's default profile forbids a signal to a container's monitor (held_monitor.h).
+  // Before 1.30, the API server drops the field with a warning, and the annotation applies.
+  if (powers.keeps_down) {
+    pod["containers"][0]["securityContext"]["appArmorProfile"]["type"] = "Unconfined";
+    metadata["annotations"]["container.apparmor.security.beta.kubernetes.io/agent"] = "unconfined";
+  }
   return {{"apiVersion", "batch/v1"},
           {"kind", "Job"},
           {"metadata", {{"name", name}, {"labels", labels}}},

@@ -23,7 +23,8 @@ inline constexpr int kAgentRunDeadlineS = 7 * 24 * 3600;
 
 struct AgentPowers {
   bool signals = false, network = false, credentials = false;
-  [[nodiscard]] bool any() const { return signals || network || credentials; }
+  bool keeps_down = false, volumes = false;
+  [[nodiscard]] bool any() const { return signals || network || credentials || volumes; }
 };
 
 [[nodiscard]] json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,

@@ -22,6 +22,7 @@
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/kubernetes/nodes/stop_signal.h"
+#include "chaos/targets/system/data_volumes.h"
 #include "chaos/targets/system/process/held_monitor.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -107,6 +108,7 @@ class ContainerService final : public agent::Service {
     const std::string id = arguments.at("id");
     if (operation == "credentials") return reply(credentials(id));
     if (operation == "resume") return reply(resume(id));
+    if (operation == "volumes") return reply(on_volumes(id, arguments));
     if (operation == "is_down")
       return reply(json{{"down", kept_down_.contains(id) && kept_down_.at(id)->holds()}});
     if (operation == "let_restart") {
@@ -186,6 +188,19 @@ class ContainerService final : public agent::Service {
     return json{{"credentials", access.credentials}};
   }
 
+  Result<json> on_volumes(const std::string& id, const json& request) {
+    const std::string step = request.value("step", "");
+    if ((step == "wiped" || step == "rolled-back") &&
+        (!kept_down_.contains(id) || !kept_down_.at(id)->holds()))
+      return Error{ErrorKind::Refused, "the container is not kept down"};
+    DataVolumes& volumes = volumes_[request.value("part", "")];
+    if (step != "open") return volumes.carry_out(request, 0);
+    const auto processes = container_processes(id);
+    if (!processes) return processes.error();
+    if (processes->empty()) return not_running();
+    return volumes.carry_out(request, processes->front().facts().pid);
+  }
+
   // A kill stops them all first, so that none sees another one die.
   Status begin(const std::string& id, int number, bool keeps_down, const Reply& reply) {
     const auto container = std::make_shared<StoppedContainer>(id);
@@ -247,6 +262,7 @@ class ContainerService final : public agent::Service {
   runtime::Timer timer_;
   std::map<std::string, std::shared_ptr<StoppedContainer>> paused_;  // by id
   std::map<std::string, std::unique_ptr<HeldMonitor>> kept_down_;    // likewise
+  std::map<std::string, DataVolumes> volumes_;  // by part; they end before a container restarts
   std::list<Pending> pending_;
   std::string node_container_;
   std::optional<HeldProcess> node_;

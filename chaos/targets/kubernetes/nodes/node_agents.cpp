@@ -26,7 +26,7 @@ AgentPowers powers_for(const experiment::PartPlan& part) {
   if (pods_of(part) == nullptr) return {};
   return {part.signals.kill || part.signals.term || part.signals.pause,
           part.needs.network || part.needs.node_loss || part.needs.taps || part.needs.resolves,
-          pods_of(part)->reads_credentials};
+          pods_of(part)->reads_credentials, part.needs.keeps_down, part.needs.uses_volumes()};
 }
 
 // The other parts are the far side of a network fault, so then their nodes need an agent too.
@@ -123,13 +123,16 @@ class AgentsInPods final : public NodeAgents {
   std::string key_of(const std::string& node, AgentPowers powers) const {
     const KubernetesPlan& plan = kubernetes_of(places_.plan());
     return json::array({plan.context, plan.kubeconfig, plan.agent_namespace, plan.agent_image,
-                        plan.runtime_socket, node, powers.network, powers.credentials})
+                        plan.runtime_socket, node, powers.network, powers.credentials,
+                        powers.keeps_down, powers.volumes})
         .dump();
   }
 
   // One with more powers than this run needs will do.
   bool take_kept(const std::string& node, Attempt& attempt) {
-    for (const AgentPowers powers : {AgentPowers{true, true, powers_.credentials}, powers_}) {
+    AgentPowers wider = powers_;
+    wider.signals = wider.network = true;
+    for (const AgentPowers powers : {wider, powers_}) {
       attempt.key = key_of(node, powers);
       std::optional<agent::KeptAgent> kept = agent::take_agent(attempt.key, places_.loop());
       if (!kept) continue;
@@ -184,14 +187,15 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
   for (const experiment::PartPlan& part : places.plan().parts) {
     const AgentPowers own = powers_for(part);
     if (own.any() && plan.agent_image.empty())
-      return Error{
-          ErrorKind::Preflight,
-          "part " + part.name +
-              ": signals, network faults, taps and `via` in pods need an agent on their nodes: "
-              "add `agent: {image: IMAGE, namespace: NAME}` under `kubernetes`, or use "
-              "evict-pod or delete-pod (docs/guides/kubernetes.md)"};
+      return Error{ErrorKind::Preflight,
+                   "part " + part.name +
+                       ": signals, disk and network faults, taps and `via` in pods need an agent "
+                       "on their nodes: "
+                       "add `agent: {image: IMAGE, namespace: NAME}` under `kubernetes`, or use "
+                       "evict-pod or delete-pod (docs/guides/kubernetes.md)"};
     powers = {powers.signals || own.signals, powers.network || own.network,
-              powers.credentials || own.credentials};
+              powers.credentials || own.credentials, powers.keeps_down || own.keeps_down,
+              powers.volumes || own.volumes};
   }
   // A later run of the series may send signals.
   powers.signals = powers.signals || (powers.any() && agent::keeps_agents());

@@ -35,6 +35,7 @@ class NodeAgents {
 //                        optional `image`, for which the container runtime is asked.
 //                        After SIGKILL with `keep_down: true`, the kubelet does not see the end.
 //   is_down {id}         Replies {down}: whether it has been kept down since then.
+//   volumes {id, part, step, dirs}  See DataVolumes::carry_out().
 //   let_restart {id}     The kubelet sees the end.
 //   resume {id}          An error if it did not outlive its pause.
 //   credentials {id}     Replies {credentials}: "user:password" of the regtest node in it.

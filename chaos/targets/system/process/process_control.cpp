@@ -292,9 +292,9 @@ Restartable::Changes ProcessControl::changes() {
 // ---- pauses ----
 
 // Resumes the part if the tool dies: its process group, and whatever is known to be stopped. A tap
-// does this for the parts that the run did not start, except in an agent.
+// does this for the parts that the run did not start, except in an agent and for `slow-cpu`.
 Status PausableProcessControl::guard_pause(pid_t group) {
-  if (!plan_.is_started_by_run() && !plan_.in_agent) return {};
+  if (!plan_.is_started_by_run() && !plan_.in_agent && !plan_.needs.slowing) return {};
   std::vector<int> pidfds;
   for (const HeldProcess& one : stopped_) pidfds.push_back(one.pidfd());
   auto standby = Standby::start(pidfds, [&] {
