@@ -8,6 +8,7 @@
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/tap_plan.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/tap/session_watch.h"
 #include "chaos/targets/system/session_log.h"
 #include "common/base/base64.h"
