@@ -34,6 +34,7 @@ import fnmatch
 import functools
 import gc
 import hashlib
+import hmac
 import itertools
 import json
 import marshal
@@ -2023,6 +2024,37 @@ def signature_check(scheme: str, key: bytes) -> Callable[[bytes, bytes, int], bo
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
 
 
+class ChildKey(Curve):
+    """CKDpub of BIP 32. It multiplies with its parent's table, since it is used only once."""
+
+    def __init__(self, parent: Affine, chain_code: bytes, index: int) -> None:
+        key = bytes([2 + parent[1] % 2]) + parent[0].to_bytes(32, "big")
+        both = hmac.digest(chain_code, key + index.to_bytes(4, "big"), "sha512")
+        self.parent, self.chain_code = Curve(parent), both[32:]
+        self.tweak, self.sign = int.from_bytes(both[:32], "big"), 1
+        super().__init__(to_affine([cast(Jacobian, self.parent.sum(self.tweak, 1))])[0])
+
+    def sum(self, of_base: int, of_key: int, window: int = WINDOW) -> Optional[Jacobian]:
+        of_key = of_key * self.sign % N
+        return self.parent.sum((of_base + of_key * self.tweak) % N, of_key, window)
+
+    def verifies(self, scheme: str, digest: bytes, both: bytes) -> bool:
+        if scheme == "bip340":
+            self.sign = -1 if self.point[1] % 2 else 1
+            return self.bip340(digest, both)
+        return len(both) == 64 and self.ecdsa_numbers(
+            digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"))
+
+
+@functools.lru_cache(maxsize=1)
+def parent_of_children(extended_key: str, pattern: str) -> Tuple[Affine, bytes]:
+    point, code = decompress(bytes.fromhex(extended_key[64:])), bytes.fromhex(extended_key[:64])
+    for step in pattern.split("/")[1:-1]:
+        child = ChildKey(point, code, int(step))
+        point, code = child.point, child.chain_code
+    return point, code
+
+
 def digest_of_preimage(record: Record) -> bytes:
     return tagged_hash("quorum-roulette/test-digest", text(record, "preimage").encode())
 
@@ -2055,6 +2087,12 @@ class Signer:
 
     def signed_message(self, answer: Record, digest: bytes, slot: Optional[int]) -> Optional[bytes]:
         """What enough keys have signed for this request. None if the answer is not valid."""
+        if "derivation" in self.terms:
+            index = (int.from_bytes(digest[:4], "big") if slot is None else slot) % 2**31
+            child = ChildKey(*parent_of_children(**self.terms["derivation"]), index)
+            valid = all(child.verifies(self.terms["scheme"], digest, one)
+                        for one in signatures_in(answer))
+            return digest if valid else None
         message = bytes.fromhex(answer.get("message") or "")
         signed = message_input(self.messages, message) if self.messages else digest
         signers = {next((key for key, verifies in self.keys.items()

@@ -134,7 +134,7 @@ void read_status(const json& object, ClientPlan& out) {
   status.request.method = object.value("method", object.contains("body") ? "POST" : "GET");
   if (status.request.method != "GET" && !object.contains("headers"))
     drop_headers_of_operation(out.operation, status.request);
-  status.paid = read_tests(object, "paid");
+  status.paid = read_tests(object, out.operation.done_key().c_str());
   status.failed = read_tests(object, "failed");
 }
 
@@ -172,6 +172,8 @@ std::optional<PlanDefect> keys_defect(const json& object, const OperationKind& o
       return PlanDefect{"/" + key, "a driver reports each outcome itself: remove `" + key + "`"};
   }
   if (!object.contains("status")) return std::nullopt;
+  if (operation.reads_signature)
+    return PlanDefect{"/status", "a driver follows its jobs itself: remove `status`"};
   return PlanDefect{"/status",
                     "a driver reports the state itself: remove `status`, and write `status: true` "
                     "under `driver`"};

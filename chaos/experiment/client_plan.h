@@ -36,6 +36,8 @@ struct OperationKind {
   bool harmless_to_repeat = false;
   bool reads_signature = false;  // at the place that `request.signature` names
   std::string noun = "request";  // in messages
+  // The key of `status` that fills StatusTemplate::paid.
+  [[nodiscard]] std::string done_key() const { return reads_signature ? "signed" : "paid"; }
 };
 
 // One entry of `accepted`, `refused` or `unknown`.

@@ -181,8 +181,9 @@ Found status_defect(const ClientPlan& plan, const StatusTemplate& status, const 
                       "the URL does not identify the order: put {id} or a value from `save` in it, "
                       "or in `body`"};
   if (status.paid == status.failed)
-    return PlanDefect{at, "`paid` and `failed` are the same: give each its own values"};
-  if (Found defect = tests_defect(status.paid, at + "/paid")) return defect;
+    return PlanDefect{at, "`" + plan.operation.done_key() +
+                              "` and `failed` are the same: give each its own values"};
+  if (Found defect = tests_defect(status.paid, at + "/" + plan.operation.done_key())) return defect;
   return tests_defect(status.failed, at + "/failed");
 }
 
@@ -228,7 +229,9 @@ std::optional<PlanDefect> client_sending_defect(const ClientPlan& plan, const st
   if (!plan.status) return std::nullopt;
   const std::string place = at + "/status";
   if (Found defect = each_url(plan.status->request, place, all, sending_defect)) return defect;
-  if (Found defect = placeholder_in_tests(plan.status->paid, place + "/paid", all)) return defect;
+  if (Found defect =
+          placeholder_in_tests(plan.status->paid, place + "/" + plan.operation.done_key(), all))
+    return defect;
   return placeholder_in_tests(plan.status->failed, place + "/failed", all);
 }
 

@@ -15,6 +15,7 @@
 #include "chaos/experiment/prng.h"
 #include "chaos/record/flat_fields.h"
 #include "common/base/result.h"
+#include "common/base/time.h"
 
 namespace roulette::chaos::workload {
 
@@ -30,12 +31,15 @@ struct Operation {
 // What an answer means to the client. Unknown: the operation may have been carried out; ask again.
 enum class ReplyOutcome : std::uint8_t { Accepted, Refused, Unknown };
 
+inline constexpr int kTooManyRequests = 429;
+
 struct Answer {
   ReplyOutcome outcome = ReplyOutcome::Unknown;
   int status = 0;         // HTTP
   std::string id, state;  // assigned by the service; may be empty
   std::string problem;    // the service's error text
   RecordFields result;
+  Duration retry_after = {};  // the load does not retry the operation sooner
 };
 
 class Generator {

@@ -100,3 +100,11 @@ tool_test(NAME "a canary outlasts an outage of a signer that has worked before" 
   SLOW COMMAND canary_test.py Canary.test_outage)
 tool_test(NAME "a canary's chain verifies, and no falsified one does" TIMEOUT 100
   NEEDS canary_chain COMMAND canary_test.py Chain)
+tool_test(NAME "a queue that signs under child keys passes" TIMEOUT 120
+  COMMAND queue_test.py Queue.test_correct)
+tool_test(NAME "a queue that drops a job fails" TIMEOUT 120
+  COMMAND queue_test.py Queue.test_drops)
+tool_test(NAME "a signer with a rate limit lowers the load and passes" TIMEOUT 120
+  COMMAND queue_test.py Queue.test_limited)
+tool_test(NAME "a nonce that repeats across child keys fails" TIMEOUT 120
+  COMMAND queue_test.py Queue.test_repeats)

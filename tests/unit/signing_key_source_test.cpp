@@ -1,4 +1,6 @@
 // A test key that is read from a file or a URL.
+#include "chaos/workload/signing/back_pressure.h"
+#include "chaos/workload/signing/child_keys.h"
 #include "chaos/workload/signing/key_source.h"
 
 #include <atomic>
@@ -125,3 +127,30 @@ TEST_CASE("a signer that the run does not start gives its own key only if that i
 }
 
 }  // namespace roulette::chaos::workload::signing
+
+TEST_CASE("a child key is that of BIP 32's second test vector, and no hardened step is taken") {
+  namespace signing = roulette::chaos::workload::signing;
+  const auto children = signing::ChildKeys::parse(
+      roulette::chaos::signature::Scheme::EcdsaSecp256k1,
+      "xpub661MyMwAqRbcFW31YEwpkMuc5THy2PSt5bDMsktWQcFF8syAmRUapSCGu8ED9W6oDMSgv6Zz8idoc4a6mr8BDzT"
+      "JY47LJhkJ8UB7WEGuduB",
+      "m/*");
+  REQUIRE(children.ok());
+  CHECK(roulette::to_hex(children->key(0).bytes()) ==
+        "02fc9e5af0ac8d9b3cecfe2a888e2117ba3d089d8585886c9c826b6b22a98d12ea");
+  CHECK(signing::is_derivation_pattern("m/0/*"));
+  for (const char* pattern : {"m/0'/*", "m/2147483648/*", "m/0", "m/*/*"})
+    CHECK_FALSE(signing::is_derivation_pattern(pattern));
+}
+
+TEST_CASE("a 429 halves the load, holds it for a bounded time, and signatures restore it") {
+  using roulette::seconds;
+  roulette::chaos::workload::signing::BackPressure pressure(seconds(4));
+  const roulette::Instant start = roulette::Instant{} + seconds(100);
+  CHECK(pressure.note_rejection(seconds(30), start) == seconds(2));
+  CHECK(pressure.percent() == 50);
+  CHECK_FALSE(pressure.admit(start + seconds(1)));
+  CHECK(pressure.admit(start + seconds(2)));
+  for (int i = 2; i < 6; ++i) pressure.note_signature(start + seconds(i));
+  CHECK(pressure.percent() == 100);
+}

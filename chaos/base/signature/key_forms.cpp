@@ -146,6 +146,15 @@ std::vector<Bytes> wrapped_key_readings(std::string_view text) {
   return out;
 }
 
+Bytes extended_public_key_in(std::string_view text) {
+  constexpr std::ptrdiff_t kChainCodeAt = 13;
+  for (const Bytes& bytes : uncommon_byte_readings(text)) {
+    if (const std::optional<Bytes> key = key_of_extended_key(bytes); key && key->front() != 0)
+      return {bytes.begin() + kChainCodeAt, bytes.end() - 4};
+  }
+  return {};
+}
+
 bool is_private_key(std::string_view text) {
   const auto is_extended_private = [](const Bytes& bytes) {
     const std::optional<Bytes> key = key_of_extended_key(bytes);

@@ -1,5 +1,4 @@
 // The public keys that a text may stand for, as HSMs, key services and wallets print them.
-// Internal to chaos/base/signature.
 //
 // Invariant: a reading is only a candidate. The caller checks that it is a point of its curve.
 #pragma once
@@ -16,6 +15,8 @@ namespace roulette::chaos::inline base::signature {
 // In all other forms of docs/guides/signers.md. A text that is a valid key above must keep that
 // meaning, because stored runs are judged by it, so these count only for a text that is not.
 [[nodiscard]] std::vector<Bytes> wrapped_key_readings(std::string_view text);
+// The chain code and then the compressed key of an extended public key (BIP 32); else empty.
+[[nodiscard]] Bytes extended_public_key_in(std::string_view text);
 // In PEM, as a JWK, or as an extended key of BIP 32.
 [[nodiscard]] bool is_private_key(std::string_view text);
 

@@ -54,6 +54,7 @@ struct Tracked {
   std::string problem;
   std::size_t endpoint = 0;  // of the last attempt
   std::unique_ptr<runtime::Timer> retry;
+  Duration retry_after{};  // of the last answer
 };
 
 // Its place among `states`; -1 for none and for `rejected`.
@@ -236,6 +237,7 @@ struct Load::State {
     if (w.final_answer) return;  // the duplicate's answer; the record has it
     w.status = answer.ok() ? answer->status : 0;
     w.problem = answer.ok() ? answer->problem : "";
+    w.retry_after = answer.ok() ? answer->retry_after : Duration{};
     if (answer.ok() && answer->outcome == workload::ReplyOutcome::Accepted)
       return acknowledged(w, *answer);
     if (w.raced && w.in_flight > 0) return;  // the service may refuse all copies but one
@@ -293,7 +295,7 @@ struct Load::State {
     if (!immediate) return delay;
     // Once every endpoint has failed, new operations show when the outage ends.
     if (w.attempts >= endpoints) delay = std::max(delay, share);
-    return std::min(delay, abandon_at(w) - loop.now());
+    return std::min(std::max(delay, w.retry_after), abandon_at(w) - loop.now());
   }
 
   Instant abandon_at(const Tracked& w) const {
@@ -313,7 +315,7 @@ struct Load::State {
     });
     w.retry->arm(loop.now() + pause_before_retry(w));
     w.pause = ++pauses;
-    if (immediate) paused.emplace(w.pause, &w);
+    if (immediate && w.retry_after == Duration{}) paused.emplace(w.pause, &w);
   }
 
   void end_pause(Tracked& w) {

@@ -4,6 +4,8 @@
 // succeeded, with the values saved so far; a step that may have arrived is sent again only if
 // ClientPlan::can_repeat(); an attempt is "not sent" only if none of its steps left.
 #include <algorithm>
+#include <charconv>
+#include <ctime>
 #include <map>
 #include <optional>
 #include <utility>
@@ -84,10 +86,22 @@ Result<HttpResponse> with_valid_status(Result<HttpResponse> response) {
                std::to_string(response->status) + " is not a valid HTTP status"};
 }
 
+// RFC 9110, 10.2.3: seconds, or a date.
+Duration retry_after_of(const HttpResponse& response) {
+  const std::string text(runtime::find_field(response.headers, "retry-after"));
+  std::int64_t wait_s = 0;
+  if (std::tm date{}; ::strptime(text.c_str(), "%a, %d %b %Y %T GMT", &date) != nullptr)
+    wait_s = ::timegm(&date) - std::time(nullptr);
+  else
+    std::from_chars(text.data(), text.data() + text.size(), wait_s);
+  return seconds(std::clamp<std::int64_t>(wait_s, 0, kLongestRetryAfter.us / 1'000'000));
+}
+
 Reply reply_of(HttpResponse& response, json body, ReplyOutcome outcome, std::string problem) {
   Reply out;
   out.outcome = outcome;
   out.status = response.status;
+  if (out.status == kTooManyRequests) out.retry_after = retry_after_of(response);
   out.is_json = !body.is_discarded();
   out.result = out.is_json ? std::move(body) : json(std::move(response.body));
   out.problem = std::move(problem);
@@ -318,6 +332,10 @@ void HttpSteps::finish(Attempt& attempt, Result<Reply> reply) {
   if (Progress* const progress = attempt.progress; progress != nullptr) {
     --progress->open_attempts;
     if (reply) reply->saved.insert(progress->saved.begin(), progress->saved.end());
+  }
+  for (const std::string& name : saved_names_) {
+    if (reply && plan_.status && attempt.values.contains(name))
+      reply->saved.emplace(name, attempt.values.at(name));
   }
   if (const auto handle = attempt.values.find(handle_name_);
       reply && handle != attempt.values.end())

@@ -11,6 +11,11 @@ inline constexpr std::size_t kMaxOpenCalls = 2048;                     // furthe
 inline constexpr std::size_t kMaxSavedBytes = std::size_t{16} * 1024;  // one value of `save`
 inline constexpr std::size_t kMaxHandleBytes = 1024;                   // from a driver
 
+inline constexpr Duration kJobPollShare = milliseconds(20);  // of the pause, for each open job
+inline constexpr Duration kLongestJobPollPause = milliseconds(250);  // of the oldest and the newest
+inline constexpr Duration kLongestPollRetryAfter = seconds(2);
+inline constexpr Duration kLongestRetryAfter = seconds(30);
+
 inline constexpr Duration kDriverGrace = seconds(1);  // after `timeout_ms`, and to exit
 inline constexpr std::size_t kMaxDriverLineBytes = std::size_t{1024} * 1024;
 inline constexpr std::size_t kMaxOverdueCalls = 65'536;  // remembered, to allow a late answer

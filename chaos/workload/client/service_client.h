@@ -40,8 +40,10 @@ struct Reply {
   std::string problem;  // the service's error text, unless accepted
   std::string text =
       {};  // the body as it arrived, if `status` tests that; as untrusted as `result`
-  // By `save`, unless the operation is harmless to repeat. They may be secrets.
+  // By `save`, unless the operation is harmless to repeat and has no `status`. They may be secrets.
   std::map<std::string, std::string> saved = {};
+  std::string job = {};       // of a job without a result: see job_client.h
+  Duration retry_after = {};  // the response's Retry-After
 };
 
 class ServiceClient {

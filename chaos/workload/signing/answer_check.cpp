@@ -15,10 +15,17 @@ AnswerCheck::AnswerCheck(signature::VerifyingKey key) : keys_{std::move(key)} {}
 
 AnswerCheck::AnswerCheck(signature::VerifyingKey key, const SigningPlan& plan)
     : keys_{std::move(key)}, messages_(plan.real_messages) {
+  if (!plan.derivation.empty())
+    children_ = ChildKeys::parse(keys_.front().scheme(), plan.test_key, plan.derivation).value();
   if (!messages_ || messages_->cosigner_keys.empty()) return;
   needed_keys_ = plan.quorum.threshold;
   for (const std::string& text : messages_->cosigner_keys)
     keys_.push_back(public_key_of(plan, text).value());
+}
+
+signature::VerifyingKey AnswerCheck::key_for(const Hash32& digest,
+                                             std::optional<std::int64_t> slot) const {
+  return children_ ? children_->key(child_index(digest, slot)) : keys_.front();
 }
 
 Bytes AnswerCheck::signed_bytes(const Hash32& digest, const SignedMessage& message) const {
@@ -35,13 +42,15 @@ Hash32 AnswerCheck::signed_hash(const Hash32& digest, const SignedMessage& messa
 AnswerDefect AnswerCheck::defect(const Hash32& digest, std::optional<std::int64_t> slot,
                                  const std::string& signature, const SignedMessage& message) const {
   const Bytes input = signed_bytes(digest, message);
+  std::vector<signature::VerifyingKey> keys = keys_;
+  keys.front() = key_for(digest, slot);
   std::set<Bytes> signers;
   for (const std::string& hex : all_signatures(signature, message)) {
     const auto given = array_from_hex<64>(hex);
-    const auto key = std::ranges::find_if(keys_, [&](const signature::VerifyingKey& one) {
+    const auto key = std::ranges::find_if(keys, [&](const signature::VerifyingKey& one) {
       return given && one.verifies_bytes(input, *given);
     });
-    if (key == keys_.end()) return AnswerDefect::Signature;
+    if (key == keys.end()) return AnswerDefect::Signature;
     signers.insert(key->bytes());
   }
   if (!messages_) return AnswerDefect::None;

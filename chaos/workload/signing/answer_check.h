@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "chaos/base/signature/public_key.h"
+#include "chaos/workload/signing/child_keys.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
 
@@ -33,6 +34,10 @@ class AnswerCheck {
 
   // The test key first.
   [[nodiscard]] const std::vector<signature::VerifyingKey>& keys() const { return keys_; }
+  [[nodiscard]] const std::optional<ChildKeys>& children() const { return children_; }
+  // The test key, or its child for this request.
+  [[nodiscard]] signature::VerifyingKey key_for(const Hash32& digest,
+                                                std::optional<std::int64_t> slot) const;
   [[nodiscard]] bool has_messages() const { return messages_.has_value(); }
   // What the signature scheme takes as its input.
   [[nodiscard]] Bytes signed_bytes(const Hash32& digest, const SignedMessage& message) const;
@@ -47,6 +52,7 @@ class AnswerCheck {
   std::vector<signature::VerifyingKey> keys_;
   std::size_t needed_keys_ = 1;
   std::optional<MessagePlan> messages_;
+  std::optional<ChildKeys> children_;
 };
 
 // In hex: `signature`, and those of the cosigners.

@@ -108,9 +108,10 @@ Status check_test_key(const AnswerCheck& check, const SigningRequest& request,
       check.defect(request.digest, request.slot, result.signature, result.message);
   if (defect == AnswerDefect::None) return {};
   if (check.has_messages()) return Error{ErrorKind::Preflight, message_advice(defect)};
-  return Error{ErrorKind::Preflight,
-               std::string("the signature does not verify under `test_key`. ") +
-                   likely_cause(check.keys().front(), request.digest, *signature)};
+  return Error{
+      ErrorKind::Preflight,
+      std::string("the signature does not verify under `test_key`. ") +
+          likely_cause(check.key_for(request.digest, request.slot), request.digest, *signature)};
 }
 
 Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) const {

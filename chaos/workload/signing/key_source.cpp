@@ -74,7 +74,7 @@ Result<SigningPlan> with_key_read(SigningPlan plan, const std::string& series) {
   plan.test_key = *text;
   const Result<signature::VerifyingKey> key = test_key_of(plan);
   if (!key) return failed(key.error());
-  plan.test_key = to_hex(key->bytes());
+  if (plan.derivation.empty()) plan.test_key = to_hex(key->bytes());
   if (series.empty()) return plan;
   const std::filesystem::path kept = std::filesystem::path(series) / kSeriesKeyFile;
   if (std::error_code error; !std::filesystem::exists(kept, error)) {

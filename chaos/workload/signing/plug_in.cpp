@@ -29,6 +29,9 @@ experiment::RetestKeys signing_retest_keys() {
       {KeyRule::Free,
        "signing.objectives.outage_ms signing.objectives.p99_ms signing.scheme signing.protocol "
        "signing.quorum.threshold"},
+      {KeyRule::Unclear,
+       "signing.status signing.status.signed signing.status.failed signing.status.timeout_ms "
+       "signing.wait_for_open_s signing.derivation"},
       // These say which test data to use.
       {KeyRule::Free, "signing.test_key signing.first_slot"}};
   return out;

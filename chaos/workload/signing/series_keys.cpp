@@ -19,6 +19,7 @@ std::filesystem::path key_use_file(const std::filesystem::path& series,
 // Stored series have this text, so it must not change.
 std::string key_use_text(const SigningPlan& plan, const AnswerCheck& check) {
   std::string out = "test_key " + to_hex(check.keys().front().bytes()) + "\n";
+  if (check.children()) out += "first_child " + to_hex(check.children()->key(0).bytes()) + "\n";
   if (!plan.real_messages) return out;
   out += "hash " + plan.real_messages->hash + "\n";
   if (const auto& slot = plan.real_messages->slot)

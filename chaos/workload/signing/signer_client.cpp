@@ -106,6 +106,12 @@ void SignerClient::submit(std::size_t endpoint, const Operation& operation, Answ
   // They show the preimage, from which a driver could predict later digests and sign them early.
   if (check_.has_messages())
     std::erase_if(call.values, [](const auto& one) { return one.first.starts_with("message_"); });
+  if (const std::optional<ChildKeys>& children = check_.children()) {
+    const std::uint32_t index = child_index(request.digest, request.slot);
+    call.values["index"] = std::int64_t{index};
+    call.values["path"] = children->path(index);
+    call.values["public_key"] = to_hex(children->key(index).bytes());
+  }
   call.own_connection = operation.own_connection;
   if (sessions_ != nullptr)
     sessions_->note_request(
@@ -129,10 +135,12 @@ void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
 
 Answer SignerClient::answer_of(const Reply& reply, const SigningRequest& request) {
   SigningResult result =
-      check_.has_messages() ? message_result_of(reply, request) : result_of(reply, request.digest);
+      check_.has_messages() ? message_result_of(reply, request) : result_of(reply, request);
   const ReplyOutcome outcome = result.signature.empty() ? reply.outcome : ReplyOutcome::Accepted;
   const std::string problem = with_readable(reply.problem, member_error_);
-  return {outcome, reply.status, reply.handle, "", problem, record::flatten(result)};
+  if (result.signature.empty()) result.job = reply.job;
+  return {outcome,          reply.status, reply.handle, "", problem, record::flatten(result),
+          reply.retry_after};
 }
 
 SigningResult SignerClient::message_result_of(const Reply& reply, const SigningRequest& request) {
@@ -148,7 +156,7 @@ SigningResult SignerClient::message_result_of(const Reply& reply, const SigningR
   return result;
 }
 
-SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) {
+SigningResult SignerClient::result_of(const Reply& reply, const SigningRequest& request) {
   SigningResult result;
   const bool succeeded = reply.outcome == ReplyOutcome::Accepted;
   std::vector<const json*> values;
@@ -158,8 +166,10 @@ SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) 
     if (succeeded) result.undecodable = "no value at " + pointers_text_;
     return result;
   }
-  const std::optional<signature::Signature> found = decode(key_, digest, values, reply.is_json);
-  if (found && (succeeded || key_.verifies(digest, *found))) {
+  const Hash32& digest = request.digest;
+  const signature::VerifyingKey key = check_.key_for(digest, request.slot);
+  const std::optional<signature::Signature> found = decode(key, digest, values, reply.is_json);
+  if (found && (succeeded || key.verifies(digest, *found))) {
     result.signature = to_hex(*found);
     result.recovery_id = recovery_id_in(reply, *values.front(), *found);
     if (has_driver_) result.commitments = commitments_in(reply.result);

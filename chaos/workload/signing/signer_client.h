@@ -39,7 +39,7 @@ class SignerClient final : public Client {
  private:
   [[nodiscard]] Answer answer_of(const Reply& reply, const SigningRequest& request);
   [[nodiscard]] SigningResult message_result_of(const Reply& reply, const SigningRequest& request);
-  [[nodiscard]] SigningResult result_of(const Reply& reply, const Hash32& digest);
+  [[nodiscard]] SigningResult result_of(const Reply& reply, const SigningRequest& request);
   [[nodiscard]] std::optional<std::int64_t> recovery_id_in(const Reply& reply, const json& value,
                                                            const signature::Signature& found) const;
   [[nodiscard]] std::optional<std::string> commitments_in(const json& result);

@@ -51,7 +51,11 @@ struct SigningResult {
   std::optional<std::string> commitments = {};   // hex strings with commas between them
   std::optional<std::int64_t> recovery_id = {};  // as the signer gave it
   SignedMessage message = {};
+  std::string job = {};                           // the last state of a job that was not signed
+  std::optional<std::int64_t> load_percent = {};  // to which this 429 lowered the load
   void fields(record::FieldVisitor& field) {
+    field("job", &job, record::kIfSet);
+    field("load_percent", &load_percent, record::kIfSet.not_negative());
     field("signature", &signature, record::kIfSet.hex(64));
     field("undecodable", &undecodable, record::kIfSet);
     field("commitments", &commitments, record::kIfSet);

@@ -8,14 +8,46 @@
 #include <set>
 
 #include "chaos/base/signature/ecdsa_form.h"
+#include "chaos/base/signature/key_forms.h"
 #include "chaos/base/signature/public_key.h"
 #include "chaos/experiment/read_key.h"
+#include "chaos/workload/signing/child_keys.h"
 #include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/schema.json.h"
 
 namespace roulette::chaos::workload::signing {
 
 namespace {
+
+constexpr std::array kChildPlaceholders{"path", "index", "public_key"};
+
+// Those that the file does not fill itself, with `save`.
+std::vector<std::string> child_placeholders(const experiment::ClientPlan& client) {
+  std::vector<std::string> out(kChildPlaceholders.begin(), kChildPlaceholders.end());
+  for (std::size_t i = 0; i < client.steps(); ++i)
+    std::erase_if(out, [&](const std::string& name) { return client.step(i).save.contains(name); });
+  return out;
+}
+
+bool names_child(const experiment::ClientPlan& client) {
+  return std::ranges::any_of(child_placeholders(client),
+                             [&](const std::string& name) { return client.uses(name); });
+}
+
+std::optional<PlanDefect> derivation_defect(const SigningPlan& plan) {
+  const std::string at = "/signing/derivation";
+  if (plan.derivation.empty()) return std::nullopt;
+  if (plan.scheme != "bip340" && plan.scheme != "ecdsa-secp256k1")
+    return PlanDefect{"/signing/scheme", "child keys need bip340 or ecdsa-secp256k1"};
+  if (plan.real_messages)
+    return PlanDefect{at, "child keys sign only test digests: remove this key or `real_messages`"};
+  if (!is_derivation_pattern(plan.derivation))
+    return PlanDefect{
+        at, "write a path below `test_key` that ends in * and has no hardened step, such as m/0/*"};
+  if (names_child(plan.client)) return std::nullopt;
+  return PlanDefect{at,
+                    "the request names no child key: use {path}, {index} or {public_key} in it"};
+}
 
 std::vector<std::string> read_signature_pointers(const json& value) {
   if (value.is_string()) return {value.get<std::string>()};
@@ -155,7 +187,7 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   if (object.contains("form")) out.form = read_form(object.at("form"));
   experiment::read_key(object, "conflicting_slots", out.conflicting_slots);
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
-  const Placeholders placeholders{
+  Placeholders placeholders{
       {"id", "digest_hex", "digest_base64", "message_hex", "message_base64", "slot"}, {"slot"}};
   if (object.contains("real_messages"))
     out.real_messages = read_message_plan(object.at("real_messages"));
@@ -163,6 +195,16 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   const char* const operation = out.real_messages ? "sign_message" : "sign";
   out.client = experiment::read_client_plan(
       object, {operation, placeholders, true, true, "signing request"});
+  if (object.contains("derivation") || (!out.client.driver && names_child(out.client))) {
+    out.derivation = object.value("derivation", "m/0/*");
+    for (const std::string& name : child_placeholders(out.client))
+      placeholders.names.push_back(name);
+    placeholders.numbers.emplace_back("index");
+    experiment::OperationKind kind = out.client.operation;
+    kind.placeholders = placeholders;
+    out.client = experiment::read_client_plan(object, kind);
+  }
+  experiment::read_key(object, "wait_for_open_s", out.wait_for_open_s);
   const json request = object.value("request", json::object());
   if (request.contains("signature"))
     out.signature_at = read_signature_pointers(request.at("signature"));
@@ -192,7 +234,11 @@ Result<signature::VerifyingKey> public_key_of(const SigningPlan& plan, const std
 }
 
 Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan) {
-  return public_key_of(plan, plan.test_key);
+  Result<signature::VerifyingKey> key = public_key_of(plan, plan.test_key);
+  if (!key || plan.derivation.empty()) return key;
+  const Result<ChildKeys> children =
+      ChildKeys::parse(key->scheme(), plan.test_key, plan.derivation);
+  return children ? key : children.error();
 }
 
 void SigningPlan::set_load_defaults(experiment::WorkloadPlan& load) const {
@@ -205,6 +251,7 @@ std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan&
                       "`test_key` is missing. A run requests signatures and kills signers, so it "
                       "must never reach a production key. Add `test_key: PUBLIC_KEY` to declare "
                       "that this key guards nothing of value"};
+  if (auto defect = derivation_defect(*this)) return defect;
   if (key_source) {
     if (auto defect = key_source_defect(*key_source, system)) return defect;
   } else if (const Result<signature::VerifyingKey> parsed = test_key_of(*this); !parsed) {
@@ -284,6 +331,10 @@ std::string signing_terms_json(const SigningPlan& plan) {
   if (!plan.quorum.nonce_field.empty()) out["nonce_field"] = plan.quorum.nonce_field;
   if (!plan.member_error.empty()) out["member_error"] = plan.member_error;
   if (plan.least_commitments) out["least_commitments"] = *plan.least_commitments;
+  if (!plan.derivation.empty())
+    out["derivation"] = {
+        {"pattern", plan.derivation},
+        {"extended_key", to_hex(signature::extended_public_key_in(plan.test_key))}};
   if (plan.real_messages) out["real_messages"] = message_terms(plan);
   if (plan.form) out["form"]["low_s"] = plan.form->low_s;
   if (plan.form && plan.form->recovery_id) out["form"]["recovery_id"] = *plan.form->recovery_id;

@@ -46,8 +46,10 @@ struct KeySource {
 };
 
 struct SigningPlan final : experiment::SystemWorkload {
-  std::string scheme;    // "bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519"
-  std::string test_key;  // the public key, as the file has it, or in hex once it has been read
+  std::string scheme;      // "bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519"
+  std::string test_key;    // the public key, as the file has it, or in hex once it has been read
+  std::string derivation;  // such as "m/0/*" (child_keys.h); empty: the test key itself signs
+  std::uint32_t wait_for_open_s = 120;  // for jobs, after the load
   std::optional<KeySource> key_source;
   std::optional<MessagePlan> real_messages;  // nothing: the signer signs the test digests
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated

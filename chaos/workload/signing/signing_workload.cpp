@@ -144,12 +144,35 @@ void SigningWorkload::send_fresh(std::size_t endpoint, const Operation& operatio
       return loop_.post([done] { done(not_sent_error("the URL failed the conflict before it")); });
     signer().submit(endpoint, operation, [this, endpoint, done](const Result<Answer>& answer) {
       if (series_) series_->note_answer(endpoint, answer);
-      done(answer);
+      done(answer ? Result<Answer>(with_back_pressure(endpoint, *answer)) : answer);
     });
   };
   const std::optional<std::int64_t> slot = request_of(operation.payload).slot;
   let_survivors_be_asked();
   conflicts_&& slot ? conflicts_->ask_first(endpoint, *slot, go) : go(true);
+}
+
+// The 429 of a URL that has never signed may be a standby's.
+Answer SigningWorkload::with_back_pressure(std::size_t endpoint, Answer answer) {
+  if (answer.outcome == ReplyOutcome::Accepted) {
+    signing_endpoints_.insert(endpoint);
+    pressure_.note_signature(loop_.now());
+  }
+  if (answer.status != kTooManyRequests) return answer;
+  const Duration asked = std::exchange(answer.retry_after, {});
+  if (answer.outcome != ReplyOutcome::Unknown || !signing_endpoints_.contains(endpoint))
+    return answer;
+  answer.retry_after = pressure_.note_rejection(asked, loop_.now());
+  answer.result = record::flatten(SigningResult{.load_percent = pressure_.percent()});
+  return answer;
+}
+
+std::unique_ptr<ServiceClient> SigningWorkload::following_jobs(
+    std::unique_ptr<ServiceClient> service) {
+  if (!setup_.plan.client.status) return service;
+  auto jobs = std::make_unique<JobClient>(loop_, setup_.plan.client, std::move(service));
+  jobs_ = jobs.get();
+  return jobs;
 }
 
 void SigningWorkload::query(std::size_t endpoint, const std::string& key, const std::string& id,
@@ -248,6 +271,15 @@ void SigningWorkload::tick() {
 bool SigningWorkload::needs_heartbeat() const {
   const targets::QuorumStatus members = quorum();
   const bool has_quorum = members.up >= members.needed;
+  if (pressure_.holds(loop_.now())) return false;
+  // A queue keeps a heartbeat until it can sign. Another is needed only if that one may be stuck.
+  const bool is_queued =
+      jobs_ != nullptr && heartbeats_in_flight_ > 0 && last_heartbeat_ >= last_change_ + kHeartbeat;
+  const Instant moved = std::max(last_signature_, last_heartbeat_);
+  if (is_queued &&
+      (!has_quorum ||
+       loop_.now() < moved + Duration{milliseconds(setup_.plan.objectives.outage_ms).us / 4}))
+    return false;
   return heartbeats_in_flight_ < kMostHeartbeatsInFlight &&
          pace_.is_due({unsigned_since_, last_change_, changed_at_ || is_disturbed(), has_quorum},
                       loop_.now());
@@ -256,6 +288,7 @@ bool SigningWorkload::needs_heartbeat() const {
 // A failure is followed at once by a heartbeat at the next endpoint, as a client would fail over.
 void SigningWorkload::send_heartbeat(std::size_t tried) {
   pace_.note_heartbeat(loop_.now());
+  last_heartbeat_ = loop_.now();
   ++heartbeats_in_flight_;
   const std::size_t count = endpoints().size();
   ++digests_seen_;
@@ -291,6 +324,9 @@ void SigningWorkload::ask_each_endpoint() {
 // them, for as long as the signer keeps signing.
 bool SigningWorkload::is_complete(Instant ending_since) const {
   const auto is_over = [this](Instant since) { return loop_.now() >= since + answer_limit(); };
+  if (jobs_ != nullptr && jobs_->has_open_jobs() && quorum().up >= quorum().needed &&
+      loop_.now() < ending_since + seconds(setup_.plan.wait_for_open_s))
+    return false;
   if (is_over(std::clamp(last_signature_, ending_since, ending_since + kLongestBacklog)))
     return true;
   if ((changed_at_ && !is_over(*changed_at_)) || (conflicts_ && !conflicts_->idle())) return false;
@@ -302,11 +338,14 @@ void SigningWorkload::ask_complete(std::function<void(Result<bool>)> done) {
   if (!ending_since_ && conflicts_ && group_state() == GroupState::Whole) conflicts_->note_ending();
   const Instant ending_since = ending_since_.value_or(loop_.now());
   ending_since_ = ending_since;
-  loop_.post([complete = is_complete(ending_since), done = std::move(done)] { done(complete); });
+  const bool complete = is_complete(ending_since);
+  if (complete && jobs_ != nullptr) jobs_->stop_following();
+  loop_.post([complete, done = std::move(done)] { done(complete); });
 }
 
 Duration SigningWorkload::completion_limit() const {
-  return kLongestBacklog + answer_limit() + seconds(30);
+  return std::max(kLongestBacklog, seconds(setup_.plan.wait_for_open_s)) + answer_limit() +
+         seconds(30);
 }
 
 }  // namespace roulette::chaos::workload::signing

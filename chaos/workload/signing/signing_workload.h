@@ -16,8 +16,10 @@
 #include <string>
 #include <vector>
 
+#include "chaos/workload/client/job_client.h"
 #include "chaos/workload/client/recovery_watch.h"
 #include "chaos/workload/signing/answer_check.h"
+#include "chaos/workload/signing/back_pressure.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
@@ -54,7 +56,9 @@ class SigningWorkload : public Workload, private Client {
   Duration answer_limit() const override;
   std::uint64_t seed() const override { return setup_.seed; }
   Duration longest_retry() const override;
-  bool admit() override { return Workload::admit() && !keeps_gap(); }
+  bool admit() override {
+    return Workload::admit() && !keeps_gap() && pressure_.admit(loop_.now());
+  }
   Outcomes outcomes() override;
   bool needs_more_load() override;
   bool delays_fault() override;
@@ -72,7 +76,13 @@ class SigningWorkload : public Workload, private Client {
   [[nodiscard]] const signature::VerifyingKey& test_key() const;
   [[nodiscard]] const AnswerCheck& answer_check() const;
   // If the setup has none: before join_series() and first_operation().
-  void set_test_key(signature::VerifyingKey key) { setup_.key = std::move(key); }
+  void set_test_key(const SigningPlan& read) {
+    setup_.key = test_key_of(read).value();
+    if (!read.derivation.empty()) setup_.plan.test_key = read.test_key;
+  }
+  // For a plan with `status`: puts a JobClient in front of `service`. It must outlive the load.
+  [[nodiscard]] std::unique_ptr<ServiceClient> following_jobs(
+      std::unique_ptr<ServiceClient> service);
   // Exists once start() has succeeded.
   [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
@@ -98,6 +108,7 @@ class SigningWorkload : public Workload, private Client {
   void verify(const SigningRequest& request, const Answer& answer);
   void verify_endpoint(std::size_t endpoint, const SigningRequest& request, const Answer& answer);
   void send_fresh(std::size_t endpoint, const Operation& operation, Answered done);
+  [[nodiscard]] Answer with_back_pressure(std::size_t endpoint, Answer answer);
   void let_survivors_be_asked();
   [[nodiscard]] bool keeps_gap() const { return conflicts_ && conflicts_->keeps_gap(); }
   [[nodiscard]] bool has_separate_quorums() const;
@@ -126,6 +137,10 @@ class SigningWorkload : public Workload, private Client {
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
   RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms)};
+  BackPressure pressure_{milliseconds(setup_.plan.objectives.outage_ms)};
+  std::set<std::size_t> signing_endpoints_;
+  JobClient* jobs_ = nullptr;
+  Instant last_heartbeat_{};
   std::optional<SeriesMemory> series_;
   bool is_restarting_ = false;      // a part, since the last fault
   std::uint64_t digests_seen_ = 0;  // by `pace_`

@@ -57,8 +57,8 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     if (Status read = setup().key ? Status{} : read_test_key(say); !read) return read;
     auto service = open_client(loop_, setup().plan.client, {setup().run_dir + kDriverLog});
     if (!service) return service.error();
-    signer_ = std::make_unique<SignerClient>(std::move(service).value(), setup().plan, test_key(),
-                                             &system_.sessions());
+    signer_ = std::make_unique<SignerClient>(following_jobs(std::move(service).value()),
+                                             setup().plan, test_key(), &system_.sessions());
     return {};
   }
   // A group that has just signed has a leader, so a probe that finds none is wrong.
@@ -113,7 +113,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     const Result<SigningPlan> plan = read.get();
     if (!plan) return plan.error();
     say("signing: the test key is " + plan->test_key);
-    set_test_key(test_key_of(*plan).value());
+    set_test_key(*plan);
     system_.complete_terms(std::make_shared<SigningPlan>(*plan));
     return series_folder_.empty() ? Status{} : SigningWorkload::join_series(series_folder_);
   }

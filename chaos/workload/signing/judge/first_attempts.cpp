@@ -80,7 +80,7 @@ bool FirstAttempts::was_kept_back(const SignRequest& request) const {
 }
 
 bool FirstAttempts::counts_for_rate(const SignRequest& request, std::int64_t until_us) const {
-  return is_first_attempt(request, until_us) && !is_overtaken(request) &&
+  return is_first_attempt(request, until_us) && !is_overtaken(request) && !request.load_percent &&
          history_.digests[request.digest].purpose != "check";
 }
 
@@ -88,8 +88,8 @@ bool FirstAttempts::is_plain_retry(const SignRequest& request, std::int64_t unti
   const Digest& digest = history_.digests[request.digest];
   return request.intent == "retry" && digest.purpose != "conflict" && digest.purpose != "check" &&
          (request.answered || request.unanswered) && request.answered_us < until_us &&
-         request.outcome != "refused" && higher_slot_sent_us(request) > request.answered_us &&
-         !was_kept_back(request);
+         request.outcome != "refused" && !request.load_percent &&
+         higher_slot_sent_us(request) > request.answered_us && !was_kept_back(request);
 }
 
 std::vector<const SignRequest*> FirstAttempts::baseline() const {

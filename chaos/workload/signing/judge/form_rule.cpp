@@ -44,7 +44,9 @@ class FormCheck {
     if (!request.recovery_id || key_.scheme() != signature::Scheme::EcdsaSecp256k1 ||
         history_.plan().is_multisig())
       return out;
-    out.odd_point = signature::has_odd_nonce_point(key_, request.signed_hash, given);
+    out.odd_point = signature::has_odd_nonce_point(
+        check_.key_for(request.signed_hash, history_.digests[request.digest].slot),
+        request.signed_hash, given);
     return out;
   }
 
@@ -96,6 +98,7 @@ class FormCheck {
   const SigningHistory& history_;
   judge::Assessment& out_;
   const signature::VerifyingKey key_ = test_key_of(history_.plan()).value();
+  const AnswerCheck check_{key_, history_.plan()};
   const std::optional<NeededForm>& needed_ = history_.plan().form;
   std::uint64_t low_ = 0, high_ = 0, right_ids_ = 0, wrong_ids_ = 0;
   const SignRequest* first_high_ = nullptr;  // if it came after `kLowByDesign` low ones

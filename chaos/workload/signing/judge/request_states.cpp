@@ -7,17 +7,34 @@
 #include <map>
 
 #include "chaos/judge/own_system.h"
+#include "chaos/workload/client/job_client.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
-enum class DigestState : std::uint8_t { Signed, Late, Invalid, Refused, Failed, Unanswered };
-constexpr std::array kDigestStateWords{
-    "signed and verified", "signed late", "without a valid signature", "refused", "failed",
-    "unanswered"};
+enum class DigestState : std::uint8_t {
+  Signed,
+  Late,
+  Invalid,
+  Refused,
+  Failed,
+  Unanswered,
+  Unfollowed
+};
+constexpr std::array kDigestStateWords{"signed and verified",
+                                       "signed late",
+                                       "without a valid signature",
+                                       "refused",
+                                       "failed",
+                                       "unanswered",
+                                       "still open when the run stopped asking"};
 using DigestCounts = std::map<DigestState, std::uint64_t>;
+
+bool is_polled(const experiment::RequestStep& step) {
+  return !step.until.empty();
+}
 
 DigestState state_of_digest(const SigningJudgement& judged, const Digest& digest) {
   const SigningHistory& history = judged.history;
@@ -29,6 +46,9 @@ DigestState state_of_digest(const SigningJudgement& judged, const Digest& digest
   if (std::ranges::any_of(digest.requests, claimed)) return DigestState::Invalid;
   if (digest.refused) return DigestState::Refused;
   const SignRequest& last = history.requests[digest.requests.back()];
+  if (last.job.empty() ? last.ok() && std::ranges::any_of(history.plan().client.then, is_polled)
+                       : last.job != kJobFailed)
+    return DigestState::Unfollowed;
   return last.answered || last.not_sent ? DigestState::Failed : DigestState::Unanswered;
 }
 
@@ -69,7 +89,10 @@ void count_digests(const SigningJudgement& judged) {
   const std::uint64_t left = verdict.load_requested - verdict.load_settled;
   judged.out.outcome = counted(verdict.load_requested, "signing request") + ": " +
                        states_in_words(judged.history, counts);
-  if (left > 0)
+  if (left > 0 && std::ranges::any_of(judged.history.plan().client.then, is_polled))
+    judged.note("quorum-continuity",
+                {"digests-not-followed", {{"count", left}, {"of", verdict.load_requested}}});
+  else if (left > 0)
     judged.note(
         "quorum-continuity",
         judge::Finding("digests-unsigned", {{"count", left}, {"of", verdict.load_requested}}));

@@ -112,6 +112,8 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   apply_rules(judged);
   note_sessions(judged);
   check_signature_form(judged);
+  check_jobs(judged);
+  note_back_pressure(judged);
   check_service_recovers(judged);
   report_unproven_returns(judged);
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };

@@ -83,6 +83,8 @@ class SigningReader final : public judge::ClientReader {
     auto result = fields.read<SigningResult>();
     out.signature = std::move(result.signature);
     out.recovery_id = result.recovery_id;
+    out.job = std::move(result.job);
+    out.load_percent = result.load_percent;
     out.message = std::move(result.message);
     out.undecodable = std::move(result.undecodable).value_or("");
     out.commitments = listed_hex(result.commitments.value_or(""));

@@ -32,6 +32,8 @@ struct SignRequest : judge::ClientRequest {
   std::string undecodable;               // what a success had instead
   std::vector<std::string> commitments;  // to the members' nonces, where a driver reports them
   std::optional<std::int64_t> recovery_id;
+  std::string job;                           // the last state of a job that was not signed
+  std::optional<std::int64_t> load_percent;  // set if the answer was back-pressure
   SignedMessage message;
   Hash32 signed_hash{};  // the digest, or AnswerCheck::signed_hash() of a real message
   AnswerDefect defect = AnswerDefect::Signature;

@@ -62,6 +62,11 @@ void count_digests(const SigningJudgement& judged);
 // A doubt if the load asked before the first fault, and got no signature until then.
 [[nodiscard]] std::optional<judge::Finding> never_worked(const SigningHistory& history);
 
+// ---- queue_rules.cpp ----
+// The claim `no-lost-job`, for a file with `status`.
+void check_jobs(const SigningJudgement& judged);
+void note_back_pressure(const SigningJudgement& judged);
+
 // ---- signature_rules.cpp ----
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);

@@ -63,6 +63,15 @@ std::span<const judge::Wording> signing_wording() {
        "slot {slot} was signed for digest {digest}, and also for digest {first_digest} ({first})",
        "Write the slot to disk and sync it before the signature is released, and refuse to sign "
        "when that record is missing or older than the last signature."},
+      {"job-forgotten",
+       "the signer accepted a job for digest {digest}, and {waited_ms} ms later did not know it, "
+       "although a quorum was up and later jobs were signed",
+       "Store each job durably before accepting it, and keep it until its result has been read."},
+      {"job-never-ended",
+       "the signer accepted a job for digest {digest}, and had neither signed nor failed it after "
+       "{waited_ms} ms, although a quorum was up and later jobs were signed",
+       "Give each running job a lease, and queue it again or fail it when the lease ends. If your "
+       "lease is longer than this wait, raise `wait_for_open_s`."},
       {"p99-missed",
        "the 99th percentile of latency is {p99_ms} ms; the objective is {objective_ms} ms",
        "The report shows when requests were slow. A request that was never signed counts until the "
@@ -397,6 +406,16 @@ std::span<const judge::Wording> signing_wording() {
       {"return-not-watched",
        "no digest was requested and signed after {part} returned from fault {fault}",
        judge::kMoreLoad},
+      {"jobs-unfinished", "the run stopped following {count#job} before the signer ended them",
+       "Raise `wait_for_open_s`, lower `rate_per_s`, or add the missing final state to `status`."},
+      {"jobs-failed", "the signer reported {count#job} as failed",
+       "Read the signer's log to see why it gave them up."},
+      {"load-lowered",
+       "the signer asked the run to slow down {count#time}; the load was lowered {change}",
+       "To test at the full rate, raise the signer's rate limit."},
+      {"digests-not-followed",
+       "the run stopped asking for {count} of {of#digest}, which the signer may have signed later",
+       "Replace the step that has `until` with `status`, which follows each job to its end."},
       {"digests-unsigned", "never signed: {count} of {of#digest}"},
       {"turns-skipped",
        "the load generator skipped {turns#request} as too late; each counts as unanswered",
