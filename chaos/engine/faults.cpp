@@ -13,6 +13,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/fault/operation_control.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/run_files.h"
 #include "chaos/targets/victim_capabilities.h"
@@ -484,6 +485,9 @@ struct FaultEngine::State : FaultInstances {
           std::make_unique<ProbeStages>(loop, *last, milliseconds(plan.recover.after_ms));
     }
     for (const auto& one : instance.injections) {
+      const experiment::FaultRule* rule = rule_of(instance);
+      if (auto* operations = one->targets.operations)
+        operations->expect_fault(rule != nullptr && !rule->probe.empty());
       if (one.get() != last) plan.fault->inject(*one);
     }
     injected();

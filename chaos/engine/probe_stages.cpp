@@ -68,6 +68,7 @@ void ProbeStages::on_hit(const targets::Hit& hit) {
 
 void ProbeStages::take_last_down() {
   is_over_ = true;
+  last_.targets.operations->expect_fault(true);
   last_.kind->inject(last_);
   end();
 }

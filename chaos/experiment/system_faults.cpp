@@ -17,9 +17,9 @@ using Names = std::vector<std::string>;
 
 Found probe_keys_defect(const json& object, const SystemPlan& system) {
   const ProbeKind& probe = registry().at<ProbeKind>(object.at("probe").get<std::string>());
-  if (probe.workload == system.workload->key) return probe.keys_defect(object, system);
-  return PlanDefect{"/probe", "a probe tests a " + probe.workload +
-                                  " quorum, and this file has no `" + probe.workload + "`"};
+  if (system.workload->quorum_plan() != nullptr) return probe.keys_defect(object, system);
+  return PlanDefect{"/probe", "a probe tests a signing quorum, and this file has none: add `" +
+                                  system.workload->key + ".quorum`, or remove the probe"};
 }
 
 Found turn_keys_defect(const json& object, bool in_sequence) {

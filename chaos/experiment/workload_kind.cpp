@@ -4,8 +4,10 @@
 #include "chaos/experiment/common_system.schema.json.h"
 #include "chaos/experiment/fault_keys.h"
 #include "chaos/experiment/part_kind.h"
+#include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/section_kind.h"
+#include "chaos/experiment/system_plan.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -92,6 +94,28 @@ std::shared_ptr<const SystemWorkload> read_workload_plan(const json& system) {
   plan->key = key;
   plan->kind = *kind;
   return plan;
+}
+
+QuorumPlan read_quorum(const json& object) {
+  QuorumPlan out;
+  read_key(object, "parts", out.parts);
+  read_key(object, "threshold", out.threshold);
+  read_key(object, "nonce_field", out.nonce_field);
+  read_key(object, "outage_ms", out.outage_ms);
+  return out;
+}
+
+std::optional<PlanDefect> quorum_defect(const QuorumPlan& quorum, const SystemPlan& system,
+                                        const std::string& at) {
+  for (const std::string& member : quorum.parts) {
+    if (std::ranges::count(system.parts, member, &PartPlan::name) == 0)
+      return PlanDefect{at + "/parts", "there is no part '" + member + "': list it under `parts`"};
+    if (std::ranges::count(quorum.parts, member) > 1)
+      return PlanDefect{at + "/parts", "'" + member + "' is listed twice"};
+  }
+  if (quorum.threshold <= quorum.parts.size()) return std::nullopt;
+  return PlanDefect{at + "/threshold",
+                    "the threshold is larger than the number of members under `parts`"};
 }
 
 }  // namespace roulette::chaos::experiment

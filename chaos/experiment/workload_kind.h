@@ -63,7 +63,15 @@ struct QuorumPlan {
   std::vector<std::string> parts;  // the members
   std::uint32_t threshold = 1;
   std::string nonce_field = {};  // the JSON member in which a member sends its nonce; may be empty
+  std::uint32_t outage_ms = 10'000;  // the longest that is allowed while enough of them are up
 };
+
+// Of an object `quorum` that the schema accepted.
+[[nodiscard]] QuorumPlan read_quorum(const json& object);
+// `at`: the pointer to that object.
+[[nodiscard]] std::optional<PlanDefect> quorum_defect(const QuorumPlan& quorum,
+                                                      const SystemPlan& system,
+                                                      const std::string& at);
 
 // What a workload changes of an exploration's scope (explore_scope.h) and footprint (footprint.h).
 // Signed audit logs contain footprints, so the values for a given file must never change.
@@ -92,7 +100,7 @@ struct SystemWorkload {
   // The witness is a service that is not under test, and from which the workload reads what really
   // happened. Empty: there is none.
   [[nodiscard]] virtual std::string witness_url() const { return {}; }
-  // The URL from which it reads terms of with_recorded_terms(). May be empty.
+  // The URL from which it reads a value at its start, such as a key. May be empty.
   [[nodiscard]] virtual std::string terms_url() const { return {}; }
   // Of a part that the run starts.
   [[nodiscard]] virtual bool is_witness(const PartPlan& /*part*/) const { return false; }
@@ -136,10 +144,9 @@ struct SystemWorkload {
   WorkloadKind kind;
 };
 
-// A probe is a fault that takes parts down so that an invariant of one workload can be checked. It
+// A probe is a fault that takes parts down so that an invariant of a quorum can be checked. It
 // is registered under that invariant's name. Pointers start at the rule.
 struct ProbeKind {
-  std::string workload;          // its key
   bool below_threshold = false;  // it takes one more member down than the quorum can spare
   std::optional<PlanDefect> (*keys_defect)(const json& rule, const SystemPlan&) = nullptr;
   // Completes the rule with its victims, its signal and its recovery.

@@ -32,6 +32,8 @@ class OperationControl {
   // A timed fault is about to take a part down. It asks again shortly while this is true, which the
   // workload must limit to a second.
   [[nodiscard]] virtual bool delays_fault() { return false; }
+  // Before each fault is injected.
+  virtual void expect_fault(bool /*is_probe*/) {}
 
  protected:
   ~OperationControl() = default;

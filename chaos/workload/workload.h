@@ -132,6 +132,8 @@ class Workload {
   // In a survey, to make room: it lets operations complete for a moment, and admits neither an
   // operation nor a fault meanwhile. It may be called again and again.
   virtual void interrupt_hold() {}
+  // See fault::OperationControl.
+  virtual void expect_fault(bool /*is_probe*/) {}
   // As admit(), for an operation that the sequence sends itself.
   [[nodiscard]] virtual bool admit_extra() { return true; }
   // Whether the system has as much work as it can do in time. Neither admit() nor admit_extra()

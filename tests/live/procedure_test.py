@@ -144,7 +144,7 @@ class Group(ProcedureCase):
     def test_removed_member_helps(self):
         claims = self.remove_fourth_member("old-shares-kept", 1)
         self.assertEqual((claims["threshold-enforced"], claims["removed-members-excluded"]),
-                         ("violated", "open"))
+                         ("violated", "violated"))
 
     def start_sequence(self, *faults):
         self.experiment.update(sequence={}, faults=faults)

@@ -140,7 +140,7 @@ class Store(StoreCase):
                 (kill, "{target: chain, trigger: {at_ms: 1500}, do: evict, for_ms: 100}",
                  "a store experiment has no chain"),
                 (kill, "{probe: member-rejoins, trigger: {at_ms: 1500}}",
-                 "this file has no `signing`")):
+                 "a probe tests a signing quorum")):
             with self.subTest(error):
                 (self.folder / "store.yaml").write_text(self.file.replace(old, new))
                 self.assertIn(error, self.call(64, TOY, *dry_run))

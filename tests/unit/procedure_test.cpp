@@ -6,6 +6,7 @@
 #include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/footprint.h"
+#include "chaos/experiment/input_completion.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/system_plan.h"
@@ -177,6 +178,17 @@ TEST_CASE("a removed member is outside the quorum, and is probed only after its 
   CHECK_THAT(refusal_of(", removes: [e]", kReshare), Contains("no part 'e'"));
   CHECK_THAT(refusal_of(", removes: [d]", probe + ", " + kReshare), Contains("move this probe"));
   CHECK(refusal_of(", removes: [d]", kReshare + (", " + probe)) == "accepted");
+}
+
+TEST_CASE("a file with a resharing gets one probe that needs each member") {
+  for (const char* keys : {", reshares: true", ", removes: [d]"}) {
+    const auto file = experiment::completed(parsed(file_with(keys, kReshare)));
+    REQUIRE(file.ok());
+    REQUIRE(file->faults.size() == 2);
+    CHECK(file->faults.back().probe == "member-rejoins");
+    CHECK(experiment::completed(file)->text == file->text);
+  }
+  CHECK(experiment::completed(parsed(file_with("", kReshare)))->faults.size() == 1);
 }
 
 TEST_CASE("a procedure that removes a member is not explored on several copies") {

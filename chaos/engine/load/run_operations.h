@@ -33,6 +33,7 @@ class RunOperations final : public fault::OperationControl {
     return newest && *newest >= requested;
   }
   [[nodiscard]] bool delays_fault() override { return workload_.delays_fault(); }
+  void expect_fault(bool is_probe) override { workload_.expect_fault(is_probe); }
 
  private:
   workload::Workload& workload_;

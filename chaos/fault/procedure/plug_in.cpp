@@ -1,6 +1,7 @@
 // See plug_in.h.
 #include "chaos/fault/procedure/plug_in.h"
 
+#include "chaos/experiment/input_completion.h"
 #include "chaos/experiment/retest_keys.h"
 #include "chaos/experiment/scope_kind.h"
 #include "chaos/fault/procedure/entries.h"
@@ -60,7 +61,7 @@ experiment::RetestKeys procedure_retest_keys() {
   experiment::RetestKeys out;
   out.rules = {{KeyRule::AtMost,
                 "procedures.*.timeout_ms procedures.*.attempts procedures.*.retry_after_ms"},
-               {KeyRule::Switch, "procedures.*.repeatable"},
+               {KeyRule::Switch, "procedures.*.repeatable procedures.*.reshares"},
                {KeyRule::Fixed, "procedures.*.removes"},
                {KeyRule::Present, "procedures.* procedures.*.check parts.*.upgrade"},
                {KeyRule::Free, "parts.*.upgrade.command parts.*.upgrade.image"}};
@@ -78,6 +79,9 @@ void register_procedures(experiment::Registry& registry) {
   registry.add(kRun, judge::WordingTable{kProcedureWording});
   registry.add(kRun, judge::FaultClaims{state_procedure_claims});
   registry.add(kUpgrade, judge::FaultClaims{state_build_claims});
+  registry.add(judge::kQuorumEntry, judge::Resharings{resharings_in});
+  // By its name it follows the completion of threshold probes, which lengthens the load.
+  registry.add("verify-resharing", experiment::InputCompletion{complete_resharings});
   registry.add(kRun, procedure_cells());
   for (const auto& [name, has_target] :
        {std::pair{kRun, &has_procedures}, std::pair{kUndo, &has_undo},

@@ -121,6 +121,22 @@ void state_removal(const judge::RunRecords& records, const std::string& victim,
 
 }  // namespace
 
+std::vector<judge::Resharing> resharings_in(const judge::RunRecords& records) {
+  std::vector<judge::Resharing> out;
+  for (const FaultRecord& fault : records.faults) {
+    const auto* plan = maintenance_of(*records.experiment.system).procedure_of(fault.victim);
+    if (plan == nullptr || !plan->reshares || !fault.fired || fault.signal != kRun) continue;
+    judge::Resharing one{&fault, plan->removes, is_complete(fault, *plan)};
+    for (const FaultRecord& undo : records.faults) {
+      if (undo.fired && undo.victim == fault.victim && undo.signal == kUndo &&
+          undo.sent_us > fault.sent_us)
+        one.undone_us = std::min(one.undone_us, undo.sent_us);
+    }
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
 void state_procedure_claims(const judge::RunRecords& records,
                             const judge::FirstSuccess& first_success, judge::Assessment& out) {
   const MaintenancePlan& maintenance = maintenance_of(*records.experiment.system);

@@ -28,6 +28,7 @@ ProcedurePlan read_procedure(const json& object) {
   read_key(object, "attempts", out.attempts);
   read_key(object, "retry_after_ms", out.retry_after_ms);
   read_key(object, "removes", out.removes);
+  out.reshares = object.value("reshares", false) || !out.removes.empty();
   out.undoes_failure = object.value("on_failure", "") == "undo";
   return out;
 }
@@ -53,6 +54,8 @@ Found procedure_defect(const ProcedurePlan& plan, const experiment::SystemPlan& 
   const experiment::QuorumPlan* quorum = system.workload->quorum_plan();
   if (!plan.removes.empty() && (quorum == nullptr || quorum->threshold < 2))
     return PlanDefect{"/removes", "it needs a signing quorum with a threshold of at least 2"};
+  if (plan.reshares && quorum == nullptr)
+    return PlanDefect{"/reshares", "it needs a signing quorum: add `quorum`, or remove this key"};
   for (const std::string& part : plan.removes) {
     if (std::ranges::count(system.parts, part, &experiment::PartPlan::name) == 0)
       return PlanDefect{"/removes", "there is no part '" + part + "'"};

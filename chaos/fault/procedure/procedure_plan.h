@@ -37,6 +37,7 @@ struct ProcedurePlan {
   bool repeatable = false;  // it does its whole work each time
   std::uint32_t timeout_ms = 60'000, attempts = 3, retry_after_ms = 1000;
   std::vector<std::string> removes;
+  bool reshares = false;  // also if it removes members
 };
 
 // One of the two.

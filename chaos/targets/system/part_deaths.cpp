@@ -110,10 +110,12 @@ void PartVictims::follow(const std::string& name, Member& member) {
 
 // A witness that is restarted has forgotten what it saw, which would be held against the others.
 void PartVictims::revive() {
-  const bool measures_outage = system_.plan.workload->quorum_plan() != nullptr;
+  const experiment::SystemWorkload& workload = *system_.plan.workload;
+  const bool measures_outage = workload.quorum_plan() != nullptr && workload.witness_url().empty();
   for (auto& [name, member] : members_) {
     if (!member.dead || member.given_up) continue;
-    if (measures_outage || system_.observer->is_witness(member.part))
+    if (measures_outage || experiment::is_quorum_member(system_.plan, name) ||
+        system_.observer->is_witness(member.part))
       give_up(member);
     else
       start_dead(name);

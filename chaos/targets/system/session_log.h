@@ -36,6 +36,10 @@ class SessionLog {
   // ---- from the workload. `marks` are texts that only this operation has ----
   void note_request(const std::string& key, const std::vector<std::string>& marks);
   void note_outcome(const std::string& key, const std::vector<std::string>& marks);
+  // At any time before write().
+  void note_marks(const std::string& key, const std::vector<std::string>& marks) {
+    note_operation(key, marks);
+  }
 
   // ---- from the taps ----
   void note_message(const record::TapMessage& message);

@@ -1,9 +1,11 @@
 // See funding.h.
 #include "chaos/workload/payments/funding.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "chaos/base/text/words.h"
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 
@@ -59,10 +61,19 @@ Result<std::vector<std::string>> empty_addresses(NodeRpc& node,
 }  // namespace
 
 Result<bool> fund_service(const ChainPlan& chain) try {
+  std::vector<std::string> addresses = chain.funded_addresses;
+  if (chain.funded_source) {
+    const Result<std::string> read = value_at_source(*chain.funded_source);
+    if (!read) return read.error().with_context("`chain.fund`");
+    if (read->empty() || !std::ranges::all_of(*read, is_alphanumeric))
+      return Error{ErrorKind::Preflight,
+                   "`chain.fund`: its `url` returned no address: name its place with `field`"};
+    addresses.push_back(*read);
+  }
   runtime::EventLoop loop;
   NodeRpc node(loop, chain);
   const auto empty = chain.funds_wallets ? addresses_of_empty_wallets(loop, chain)
-                                         : empty_addresses(node, chain.funded_addresses);
+                                         : empty_addresses(node, addresses);
   if (!empty) return empty.error().with_context("`chain.fund`");
   if (empty->empty()) return false;
   for (const std::string& address : *empty) {

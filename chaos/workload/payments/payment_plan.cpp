@@ -33,6 +33,7 @@ ChainPlan read_chain_plan(const json& object) {
   const json fund = object.value("fund", json(false));
   out.funds_wallets = fund == true;
   if (fund.is_array()) fund.get_to(out.funded_addresses);
+  if (fund.is_object()) out.funded_source = read_value_source(fund);
   if (object.contains("driver")) out.driver = read_chain_driver(object.at("driver"));
   return out;
 }
@@ -77,6 +78,8 @@ std::shared_ptr<experiment::SystemWorkload> read_payout(const json& system) {
   if (system.at("chain").contains("node"))
     out->chain.rpc = out->chain.node.emplace(read_own_node(system)).direct_rpc();
   out->payment = read_payment(system.at("payment"), out->chain.driver.has_value());
+  if (system.at("payment").contains("quorum"))
+    out->quorum = experiment::read_quorum(system.at("payment").at("quorum"));
   out->payment.node_cookie = out->chain.cookie;
   return out;
 }
@@ -142,7 +145,14 @@ void PayoutPlan::add_own_parts(experiment::SystemPlan& system) const {
   if (chain.node) add_own_node(*chain.node, system);
 }
 
-Found PayoutPlan::plan_defect(const experiment::SystemPlan& /*system*/) const {
+Found PayoutPlan::plan_defect(const experiment::SystemPlan& system) const {
+  if (Found defect = quorum ? quorum_defect(*quorum, system, "/payment/quorum") : Found{})
+    return defect;
+  if (const std::optional<ValueSource>& source = chain.funded_source) {
+    if (source->request.url.empty())
+      return PlanDefect{"/chain/fund", "add `url`, at which the service shows its address"};
+    if (Found defect = request_defect(source->request, "/chain/fund")) return defect;
+  }
   const std::string node =
       address_defect(chain.rpc, chain.tls, "put user:password in the file that `cookie` names");
   if (!node.empty()) return PlanDefect{"/chain/rpc", node};
@@ -160,6 +170,9 @@ Found PayoutPlan::requests_defect() const {
   if (Found defect = SystemWorkload::requests_defect()) return defect;
   if (Found defect = payment.customers ? customers_sending_defect(*payment.customers) : Found{})
     return defect;
+  if (const std::optional<ValueSource>& source = chain.funded_source) {
+    if (Found defect = sending_defect(source->request, "/chain/fund")) return defect;
+  }
   RequestTemplate to_node = read_request(json::object());
   to_node.url = chain.rpc;
   return sending_defect(to_node, "/chain/rpc");
@@ -185,6 +198,12 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
   }
   if (payment.wallet.use() != WalletUse::Unnamed)
     out["wallet"] = payment.wallet.shared ? "shared" : "named";
+  if (quorum) {
+    out["quorum"] = {{"members", quorum->parts},
+                     {"threshold", quorum->threshold},
+                     {"outage_ms", quorum->outage_ms},
+                     {"nonce_field", quorum->nonce_field}};
+  }
   if (payment.customers) out["customers"] = customer_terms(*payment.customers);
   return out.dump();
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/workload/client/value_source.h"
 #include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/own_node.h"
 #include "common/bitcoin/script.h"
@@ -33,6 +34,7 @@ struct ChainPlan {
   std::optional<OwnNodePlan> node = {};               // `rpc` is then its direct_rpc()
   bool funds_wallets = false;                         // see funding.h
   std::vector<std::string> funded_addresses = {};
+  std::optional<ValueSource> funded_source = {};      // of one more address
   std::optional<experiment::DriverPlan> driver = {};  // it reads the chain, which is not Bitcoin's
 };
 
@@ -64,6 +66,7 @@ struct PaymentPlan : experiment::ClientPlan {
 struct PayoutPlan final : experiment::SystemWorkload {
   ChainPlan chain;
   PaymentPlan payment;
+  std::optional<experiment::QuorumPlan> quorum;  // of the signer behind the service
 
   // 0 with a chain driver.
   [[nodiscard]] std::int64_t fee_from_amount_sat() const {
@@ -71,7 +74,11 @@ struct PayoutPlan final : experiment::SystemWorkload {
   }
 
   const experiment::ClientPlan& client_plan() const override { return payment; }
+  const experiment::QuorumPlan* quorum_plan() const override { return quorum ? &*quorum : nullptr; }
   std::string witness_url() const override { return chain.rpc; }
+  std::string terms_url() const override {
+    return chain.funded_source ? chain.funded_source->request.url : "";
+  }
   bool is_witness(const experiment::PartPlan& part) const override;
   std::map<std::string, std::string> own_targets() const override;
   void add_own_parts(experiment::SystemPlan& system) const override;

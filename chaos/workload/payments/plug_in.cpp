@@ -42,14 +42,14 @@ experiment::RetestKeys payment_retest_keys() {
   using experiment::KeyRule;
   experiment::RetestKeys out;
   out.rules = {{KeyRule::Same, "payment.min_amount payment.max_amount payment.customers.fee.up_to"},
-               {KeyRule::AtMost, "payment.customers.settles_within_s"},
+               {KeyRule::AtMost, "payment.customers.settles_within_s payment.quorum.outage_ms"},
                // It replaces the comparison with the baseline, so adding it can be milder.
                {KeyRule::AtLeast, "payment.success_percent"},
                {KeyRule::Subset, "payment.wallet.destinations"},
                {KeyRule::Switch, "payment.customers.balance.available"},
                {KeyRule::Present,
                 "payment.status payment.status.failed payment.wallet payment.customers "
-                "payment.customers.balance.held"},
+                "payment.customers.balance.held payment.quorum payment.quorum.nonce_field"},
                {KeyRule::Unclear, "payment.status.paid payment.status.timeout_ms"},
                // These are compared as objectives.
                {KeyRule::Free,

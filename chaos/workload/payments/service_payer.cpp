@@ -89,8 +89,10 @@ void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answ
           only_refused = only_refused && reply && reply->outcome == workload::ReplyOutcome::Refused;
         }
         if (!reply) return done(reply.error());
-        if (reply->outcome == workload::ReplyOutcome::Accepted && taken_.insert(order.id).second)
+        if (reply->outcome == workload::ReplyOutcome::Accepted && taken_.insert(order.id).second) {
           accepted_.push_back(order);
+          if (on_accepted_) on_accepted_(order, reply->handle);
+        }
         Answer answer = answer_of(*reply);
         answer.outcome = reply->outcome;
         done(answer);

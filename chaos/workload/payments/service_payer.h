@@ -40,6 +40,10 @@ class ServicePayer final : public Client {
   [[nodiscard]] std::size_t decimals() const;
   // `take` gets each order before its first request.
   void on_new_order(std::function<void(const Order&)> take) { on_new_order_ = std::move(take); }
+  // `take` gets each order when it is first accepted, with the service's id for it.
+  void on_accepted(std::function<void(const Order&, const std::string&)> take) {
+    on_accepted_ = std::move(take);
+  }
   // What was asked for, and what of it was accepted, each once.
   [[nodiscard]] const std::vector<Order>& asked() const { return asked_; }
   [[nodiscard]] const std::vector<Order>& accepted() const { return accepted_; }
@@ -77,6 +81,7 @@ class ServicePayer final : public Client {
   std::vector<std::string> endpoints_;
   std::optional<std::size_t> listed_decimals_;
   std::function<void(const Order&)> on_new_order_;
+  std::function<void(const Order&, const std::string&)> on_accepted_;
   std::vector<Order> asked_, accepted_;
   std::vector<Instant> requested_;                   // of each of `asked_`
   std::map<std::string, std::size_t> listed_;        // id -> its place in `asked_`

@@ -55,6 +55,7 @@ constexpr Duration kLoadAfterSequence = seconds(20);
 // Of a hold, beyond the time for a block. A service may spend only coins with several
 // confirmations.
 constexpr Duration kInterruption = seconds(3);
+constexpr std::uint32_t kOrdersOfProbe = 4;  // for each victim, in the hold of an earlier fault
 
 class SystemPayments final : public Workload,
                              public targets::FaultObserver,
@@ -110,6 +111,7 @@ class SystemPayments final : public Workload,
   Duration success_limit() const override { return orders_->success_limit(); }
   Duration longest_lease() const override { return seconds(plan_.chain.hold_blocks_s); }
   void interrupt_hold() override;
+  void expect_fault(bool is_probe) override { is_probing_ = is_probe; }
   bool admit_extra() override;
   bool is_saturated() const override { return experiment_.sequence && outcomes_->is_saturated(); }
   bool needs_more_load() override;
@@ -165,6 +167,9 @@ class SystemPayments final : public Workload,
   Status open_customers();
   Status close_customers();
   void continue_series();
+  void note_new_order(const Order& order);
+  void look_for_signatures();
+  void mark_signatures(const RecordedChain& chain);
   void watch_orders();
   void stop_mining();
   void look_for_payment();
@@ -203,11 +208,14 @@ class SystemPayments final : public Workload,
   std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
+  runtime::Timer signatures_{loop_, [this] { look_for_signatures(); }};
+  std::vector<Order> unsigned_;  // with a quorum
   Instant next_question_, no_questions_until_;
   std::optional<Instant> calm_from_;  // after a sequence: later orders are outside faults and holds
   std::size_t orders_until_calm_ = 0;  // those before the end of the last hold
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
   bool load_ended_ = false, has_settled_ = false;
+  bool is_probing_ = false;  // the newest fault is a probe
 };
 
 Status SystemPayments::join_series(const std::string& folder) {
@@ -268,6 +276,10 @@ Status SystemPayments::start(const targets::Say& say) {
   payer_ = std::move(payer).value();
   if (driver_ != nullptr) payer_->pay_listed(driver_->decimals());
   if (series_) continue_series();
+  payer_->on_new_order([this](const Order& order) { note_new_order(order); });
+  payer_->on_accepted([this](const Order& order, const std::string& id) {
+    system_.sessions().note_marks(order.id, {id});
+  });
   watch_orders();
   const auto until_fault = [this](const record::TapMessage& request) {
     return system_.answers_until_fault(request);
@@ -329,10 +341,40 @@ void SystemPayments::continue_series() {
   const std::optional<ChainPoint>& last = series_->compared_until();
   if (const Status read = last ? chain_->start_at(*last) : Status{}; !read)
     series_status_ = read.error().with_context("the blocks since the last run were not compared");
-  payer_->on_new_order([this](const Order& order) {
-    if (const Status noted = series_->note(order, chain_->start()); !noted && series_status_)
-      series_status_ = noted.error().with_context("the orders were not kept for later runs");
+}
+
+void SystemPayments::note_new_order(const Order& order) {
+  if (const Status noted = series_ ? series_->note(order, chain_->start()) : Status{};
+      !noted && series_status_)
+    series_status_ = noted.error().with_context("the orders were not kept for later runs");
+  if (!plan_.quorum) return;
+  system_.sessions().note_request(order.id, {order.address});
+  unsigned_.push_back(order);
+  if (!signatures_.armed()) signatures_.arm(loop_.now() + kOrderLook);
+}
+
+// The members may work on an order until its payment reaches the node.
+void SystemPayments::look_for_signatures() {
+  std::erase_if(unsigned_, [this](const Order& order) {
+    const bool is_over = chain_->offered(order.address) > 0 || payer_->is_declined(order);
+    if (is_over) system_.sessions().note_outcome(order.id, {});
+    return is_over;
   });
+  if (!unsigned_.empty()) signatures_.arm(loop_.now() + kOrderLook);
+}
+
+// The members see only a hash of the transaction, but the last of their messages has its r.
+void SystemPayments::mark_signatures(const RecordedChain& chain) {
+  std::map<std::string, std::string> ids;  // by address
+  for (const Order& order : payer_->asked()) ids[order.address] = order.id;
+  const MinedTransactions mined = read_chain(chain);
+  for (const ChainTransaction& transaction : mined.all) {
+    std::vector<std::string> marks;
+    for (const TransactionSignature& one : transaction.signatures) marks.push_back(to_hex(one.r));
+    for (const ListedTransfer& transfer : transaction.transfers) {
+      if (ids.contains(transfer.to)) system_.sessions().note_marks(ids.at(transfer.to), marks);
+    }
+  }
 }
 
 void SystemPayments::watch_orders() {
@@ -343,7 +385,7 @@ void SystemPayments::watch_orders() {
                 recovery_delay + system_.return_limit() + targets::kPartEndLimit,
                 BlockHold::Hooks{[this] { stop_mining(); }, [this] { chain_->resume(); },
                                  [this] { return chain_->height(); },
-                                 [this] { return system_.is_disturbed(); }});
+                                 [this] { return !is_probing_ && system_.is_disturbed(); }});
   orders_.emplace(
       plan_, OpenOrders::View{[this] { return loop_.now(); },
                               [this](Instant since) { return hold_->held_since(since); },
@@ -465,8 +507,13 @@ bool SystemPayments::is_witness(const targets::Part& part) const {
   return found && runs_bitcoin(*found);
 }
 
+// A probe needs a steady flow of payments for minutes, so it holds no blocks.
 void SystemPayments::before_fault() {
-  hold_->begin();
+  if (is_probing_)
+    hold_->allow_orders(kOrdersOfProbe);
+  else
+    hold_->begin();
+  system_.sessions().note_fault(loop_.now());
   chain_->note_fault(loop_.now());
   if (++faults_ == 1) recent_.arm(loop_.now() + kOrderLook);
 }
@@ -627,6 +674,7 @@ Status SystemPayments::export_records(const targets::Say& say) {
   recorded_ = true;
   gate_.cancel();
   recent_.cancel();
+  signatures_.cancel();
   if (const std::string problem = payer_->service().problem(); !problem.empty())
     system_.trouble(problem);
   if (chain_->lost_blocks()) {
@@ -637,6 +685,7 @@ Status SystemPayments::export_records(const targets::Say& say) {
   if (const Status closed = customers_ ? close_customers() : Status{}; !closed)
     system_.trouble("the balances were not recorded: " + closed.error().message);
   if (!chain) return targets::both(series_status_, chain.error());
+  if (plan_.quorum) mark_signatures(*chain);
   chain->holds = std::move(holds);
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
   NodeFacts facts = node_facts(*chain, say);

@@ -46,6 +46,7 @@ void register_signing(experiment::Registry& registry) {
   registry.add(kSigningKey,
                engine::WorkloadRunner{.make = make_system_signing, .tries_first_operation = true});
   registry.add(kSigningKey, explore::WorkloadExplorer{signing_cells});
+  registry.add(judge::kQuorumEntry, judge::QuorumClaims{state_quorum_claims});
   registry.add(kThresholdProbe, threshold_probe_kind());
   registry.add(kThresholdProbe, experiment::InputCompletion{complete_threshold_probes});
   registry.add(kRejoinProbe, rejoin_probe_kind());

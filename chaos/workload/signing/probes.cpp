@@ -18,16 +18,20 @@ using Names = std::vector<std::string>;
 // A probe outlasts the allowed outage, so a quorum that signs nothing during it has failed.
 constexpr std::uint32_t kProbeMarginMs = 1500;
 
+const QuorumPlan& quorum_of(const experiment::SystemPlan& system) {
+  return *system.workload->quorum_plan();
+}
+
 // The member behind every URL of the request, if there is one. A probe needs it to stay up.
 std::optional<std::string> entry_member(const experiment::SystemPlan& system) {
-  const experiment::ClientPlan& client = signing_plan(system).client;
+  const experiment::ClientPlan& client = system.workload->client_plan();
   if (client.driver || client.request.urls.empty()) return std::nullopt;
   for (const experiment::PartPlan& part : system.parts) {
     const auto is_its = [&](const std::string& url) {
       return !part.ready.empty() &&
              experiment::same_address(experiment::address_of_url(url), part.ready);
     };
-    if (std::ranges::count(signing_plan(system).quorum.parts, part.name) > 0 &&
+    if (std::ranges::count(quorum_of(system).parts, part.name) > 0 &&
         std::ranges::all_of(client.request.urls, is_its))
       return part.name;
   }
@@ -37,7 +41,7 @@ std::optional<std::string> entry_member(const experiment::SystemPlan& system) {
 // The members that are taken down so that `kept` remain: the entry member, then those from position
 // `first` on.
 Names all_but(const experiment::SystemPlan& system, std::size_t kept, std::size_t first) {
-  Names order = signing_plan(system).quorum.parts;
+  Names order = quorum_of(system).parts;
   std::ranges::rotate(order, order.begin() + static_cast<std::ptrdiff_t>(first % order.size()));
   const std::optional<std::string> entry = entry_member(system);
   std::ranges::stable_partition(order, [&](const std::string& one) { return one == entry; });
@@ -46,7 +50,7 @@ Names all_but(const experiment::SystemPlan& system, std::size_t kept, std::size_
 
 // All members, for a probe that takes turns.
 Names probe_victims(const json& object, const experiment::SystemPlan& system) {
-  const QuorumPlan& quorum = signing_plan(system).quorum;
+  const QuorumPlan& quorum = quorum_of(system);
   if (object.at("probe") == kThresholdProbe && !object.value("each_member", false))
     return all_but(system, quorum.threshold - 1, 0);
   if (!object.contains("member")) return quorum.parts;
@@ -54,9 +58,9 @@ Names probe_victims(const json& object, const experiment::SystemPlan& system) {
   return all_but(system, quorum.threshold, static_cast<std::size_t>(member - quorum.parts.begin()));
 }
 
-std::uint32_t usual_hold_ms(const json& object, const SigningPlan& plan) {
-  return object.value("each_member", false) ? survivor_hold_ms(plan)
-                                            : plan.objectives.outage_ms + kProbeMarginMs;
+std::uint32_t usual_hold_ms(const json& object, const QuorumPlan& quorum) {
+  return object.value("each_member", false) ? survivor_hold_ms(quorum)
+                                            : quorum.outage_ms + kProbeMarginMs;
 }
 
 // The rule's own, or else those that the members allow and no other threshold probe has.
@@ -87,7 +91,7 @@ void read_probe(const json& object, const experiment::SystemPlan& system,
   });
   if (supervised && !object.contains("signal")) rule.fault = fault::Fault("SIGSTOP");
   rule.recover = {rule.fault->recoveries.front(),
-                  object.value("hold_ms", usual_hold_ms(object, signing_plan(system)))};
+                  object.value("hold_ms", usual_hold_ms(object, quorum_of(system)))};
   rule.gives_delay = true;
 }
 
@@ -112,12 +116,12 @@ Found probe_keys_defect(const json& object, const experiment::SystemPlan& system
   if (object.at("probe") != kRejoinProbe || object.contains("target"))
     return PlanDefect{"/member", "only `probe: member-rejoins` without `target` has a `member`"};
   const std::string member = object.at("member");
-  if (std::ranges::count(signing_plan(system).quorum.parts, member) > 0) return std::nullopt;
+  if (std::ranges::count(quorum_of(system).parts, member) > 0) return std::nullopt;
   return PlanDefect{"/member", "'" + member + "' is not listed under `quorum.parts`"};
 }
 
 Found probe_defect(const experiment::FaultRule& rule, const experiment::SystemPlan& system) {
-  const QuorumPlan& quorum = signing_plan(system).quorum;
+  const QuorumPlan& quorum = quorum_of(system);
   const bool rejoin = rule.probe == kRejoinProbe;
   const std::size_t needed = quorum.parts.size() - quorum.threshold + (rejoin ? 0 : 1);
   if (needed == 0)
@@ -137,8 +141,7 @@ Found probe_defect(const experiment::FaultRule& rule, const experiment::SystemPl
   if (rule.fault->effect != fault::FaultEffect::Kills &&
       rule.fault->effect != fault::FaultEffect::Pauses)
     return PlanDefect{"/signal", "a probe kills or pauses members: write SIGKILL or SIGSTOP"};
-  if (!rejoin || rule.recover.after_ms > signing_plan(system).objectives.outage_ms)
-    return std::nullopt;
+  if (!rejoin || rule.recover.after_ms > quorum.outage_ms) return std::nullopt;
   return PlanDefect{"/hold_ms",
                     "it must be longer than `objectives.outage_ms`, which is the time that the "
                     "remaining members have to sign"};
@@ -146,7 +149,7 @@ Found probe_defect(const experiment::FaultRule& rule, const experiment::SystemPl
 
 // The victims of each turn, until every member has once been among the `kept` ones.
 std::vector<Names> turns_keeping(const experiment::SystemPlan& system, std::size_t kept) {
-  const Names& members = signing_plan(system).quorum.parts;
+  const Names& members = quorum_of(system).parts;
   std::vector<Names> out;
   for (std::size_t first = 0; first < members.size(); ++first) {
     const auto spares_it = [&](const Names& victims) {
@@ -159,14 +162,14 @@ std::vector<Names> turns_keeping(const experiment::SystemPlan& system, std::size
 
 std::vector<Names> rejoin_turns(const experiment::FaultRule& rule,
                                 const experiment::SystemPlan& system) {
-  const QuorumPlan& quorum = signing_plan(system).quorum;
+  const QuorumPlan& quorum = quorum_of(system);
   if (rule.target.parts != quorum.parts) return {rule.target.parts};
   return turns_keeping(system, quorum.threshold);
 }
 
 std::vector<Names> threshold_turns(const experiment::FaultRule& rule,
                                    const experiment::SystemPlan& system) {
-  if (rule.target.parts != signing_plan(system).quorum.parts) return {rule.target.parts};
+  if (rule.target.parts != quorum_of(system).parts) return {rule.target.parts};
   return survivor_turns(system);
 }
 
@@ -174,13 +177,13 @@ std::vector<Names> threshold_turns(const experiment::FaultRule& rule,
 
 // A group that fails over within `outage_ms` waits at most that long for the n-t peers that it can
 // spare, and so at most twice as long for one more.
-std::uint32_t survivor_hold_ms(const SigningPlan& plan) {
-  return 2 * plan.objectives.outage_ms + kProbeMarginMs;
+std::uint32_t survivor_hold_ms(const QuorumPlan& quorum) {
+  return 2 * quorum.outage_ms + kProbeMarginMs;
 }
 
 // If all requests go to one member, no other can be asked.
 std::vector<Names> survivor_turns(const experiment::SystemPlan& system) {
-  std::vector<Names> out = turns_keeping(system, signing_plan(system).quorum.threshold - 1);
+  std::vector<Names> out = turns_keeping(system, quorum_of(system).threshold - 1);
   if (entry_member(system)) out.resize(1);
   return out;
 }
@@ -198,7 +201,7 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
     }
     rule.emplace("each_member", true);
     const std::uint64_t turns = rule.at("each_member") == true ? survivor_turns(system).size() : 1;
-    const std::uint64_t hold_ms = rule.value("hold_ms", usual_hold_ms(rule, signing_plan(system)));
+    const std::uint64_t hold_ms = rule.value("hold_ms", usual_hold_ms(rule, quorum_of(system)));
     std::uint64_t length_ms = 0;
     for (const std::string& signal : probe_signals(rule, given, system)) {
       json turn = rule;
@@ -213,7 +216,9 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
     const std::uint64_t planned_ms =
         experiment::victim_sets(before, system).size() * before.recover.after_ms;
     // A sequence ends with its last fault, so it can have room for the slowest failover.
-    const std::uint64_t room_ms = written.sequence ? 2 * length_ms : length_ms;
+    // Only a signer is still asked after the load, so any other workload needs that room too.
+    const bool needs_room = written.sequence || system.workload->key != kSigningKey;
+    const std::uint64_t room_ms = needs_room ? 2 * length_ms : length_ms;
     added_ms += room_ms - std::min(room_ms, planned_ms);
   }
   if (added_ms > 0)
@@ -221,8 +226,7 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
 }
 
 experiment::ProbeKind threshold_probe_kind() {
-  return {.workload = kSigningKey,
-          .below_threshold = true,
+  return {.below_threshold = true,
           .keys_defect = probe_keys_defect,
           .read = read_probe,
           .defect = probe_defect,
@@ -230,8 +234,7 @@ experiment::ProbeKind threshold_probe_kind() {
 }
 
 experiment::ProbeKind rejoin_probe_kind() {
-  return {.workload = kSigningKey,
-          .keys_defect = probe_keys_defect,
+  return {.keys_defect = probe_keys_defect,
           .read = read_probe,
           .defect = probe_defect,
           .victim_sets = rejoin_turns};

@@ -28,6 +28,6 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
 // Of `each_member`: the victims of each turn, and how long a turn lasts by default.
 [[nodiscard]] std::vector<std::vector<std::string>> survivor_turns(
     const experiment::SystemPlan& system);
-[[nodiscard]] std::uint32_t survivor_hold_ms(const SigningPlan& plan);
+[[nodiscard]] std::uint32_t survivor_hold_ms(const QuorumPlan& quorum);
 
 }  // namespace roulette::chaos::workload::signing

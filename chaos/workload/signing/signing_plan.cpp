@@ -131,13 +131,6 @@ json tap_members(const experiment::SystemPlan& plan) {
   return out;
 }
 
-KeySource read_key_source(const json& object) {
-  KeySource out{object.value("file", ""), read_request(object), object.value("field", ""),
-                object.value("worthless", false)};
-  out.request.method = "GET";
-  return out;
-}
-
 // A production signer would supply its own key, and comparing with that protects nothing.
 std::optional<PlanDefect> key_source_defect(const KeySource& source,
                                             const experiment::SystemPlan& system) {
@@ -171,15 +164,15 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   SigningPlan out;
   experiment::read_key(object, "scheme", out.scheme);
   if (object.value("test_key", json()).is_object())
-    out.key_source = read_key_source(object.at("test_key"));
+    out.key_source = KeySource{read_value_source(object.at("test_key")),
+                               object.at("test_key").value("worthless", false)};
   else
     experiment::read_key(object, "test_key", out.test_key);
   experiment::read_key(object, "protocol", out.protocol);
-  experiment::read_key(object.at("quorum"), "parts", out.quorum.parts);
-  experiment::read_key(object.at("quorum"), "threshold", out.quorum.threshold);
-  experiment::read_key(object.at("quorum"), "nonce_field", out.quorum.nonce_field);
   const json objectives = object.value("objectives", json::object());
   experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
+  out.quorum = experiment::read_quorum(object.at("quorum"));
+  out.quorum.outage_ms = out.objectives.outage_ms;
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
   experiment::read_key(objectives, "success_percent", out.objectives.success_percent);
   experiment::read_key(object, "member_error", out.member_error);
@@ -262,17 +255,7 @@ std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan&
   if (auto defect = form_defect(*this, *named)) return defect;
   if (auto defect = real_messages ? message_plan_defect(*this) : std::nullopt) return defect;
   if (auto defect = signing_request_defect(*this)) return defect;
-  std::set<std::string> seen;
-  for (const std::string& member : quorum.parts) {
-    if (std::ranges::count(system.parts, member, &experiment::PartPlan::name) == 0)
-      return PlanDefect{"/signing/quorum/parts",
-                        "there is no part '" + member + "': list it under `parts`"};
-    if (!seen.insert(member).second)
-      return PlanDefect{"/signing/quorum/parts", "'" + member + "' is listed twice"};
-  }
-  if (quorum.threshold <= quorum.parts.size()) return std::nullopt;
-  return PlanDefect{"/signing/quorum/threshold",
-                    "the threshold is larger than the number of members under `parts`"};
+  return experiment::quorum_defect(quorum, system, "/signing/quorum");
 }
 
 std::optional<PlanDefect> SigningPlan::requests_defect() const {

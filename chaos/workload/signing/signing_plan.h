@@ -13,6 +13,7 @@
 
 #include "chaos/base/signature/public_key.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/workload/client/value_source.h"
 #include "chaos/workload/signing/messages/message_plan.h"
 
 namespace roulette::chaos::workload::signing {
@@ -38,10 +39,7 @@ struct NeededForm {
 };
 
 // `test_key` as a file or a URL (key_source.h).
-struct KeySource {
-  std::string file;
-  RequestTemplate request;
-  std::string field;       // a JSON pointer; empty: the whole text
+struct KeySource : ValueSource {
   bool worthless = false;  // the file declares that of any key that is read
 };
 

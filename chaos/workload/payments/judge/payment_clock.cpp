@@ -41,6 +41,11 @@ std::int64_t next_fault_us(const Payments& payments, std::int64_t after_us) {
 
 }  // namespace
 
+bool ends_with_hold(const judge::Interval& wait, const MiningHold& hold) {
+  return wait.from < hold.until_us && hold.until_us <= wait.to &&
+         wait.to <= hold.until_us + kBlockNoticedUs;
+}
+
 std::vector<judge::Interval> outages_of(const Payments& payments) {
   std::vector<judge::Interval> out;
   for (const judge::Absence& absence : payments.absences)
@@ -86,18 +91,16 @@ PaymentOutages::PaymentOutages(const Payments& payments) : payments_(payments) {
 
 // A wallet may run out of confirmed coins while the run mines no block.
 bool PaymentOutages::awaited_block(const judge::Interval& outage) const {
-  return std::ranges::any_of(payments_.chain.holds, [&](const MiningHold& hold) {
-    return outage.from < hold.until_us && hold.until_us <= outage.to &&
-           outage.to <= hold.until_us + kBlockNoticedUs;
-  });
+  return std::ranges::any_of(payments_.chain.holds,
+                             [&](const MiningHold& hold) { return ends_with_hold(outage, hold); });
 }
 
 std::int64_t PaymentOutages::longest_us(const judge::Interval& absence, Holds holds) const {
   const std::int64_t until_us = first_payment_(absence.to).value_or(payments_.end_us);
   const std::int64_t next_us = next_fault_us(payments_, absence.to);
   std::int64_t out = 0;
-  const auto count = [&](const judge::Interval& wait, bool ends_with_hold) {
-    const bool excused = ends_with_hold && holds == Holds::Excuse;
+  const auto count = [&](const judge::Interval& wait, bool awaited_hold) {
+    const bool excused = awaited_hold && holds == Holds::Excuse;
     const std::int64_t to_us = excused ? std::min(wait.to, absence.to) : wait.to;
     out = std::max(out, to_us - std::max(wait.from, absence.from));
   };

@@ -16,6 +16,9 @@ namespace roulette::chaos::workload::payments {
 // A service may refuse for at least so long after a recovery, and after a hold.
 inline constexpr std::int64_t kLeastGraceUs = 1'000'000;
 
+// Whether the wait began before the end of the hold, and ended soon after it.
+[[nodiscard]] bool ends_with_hold(const judge::Interval& wait, const MiningHold& hold);
+
 // From each fault until its recovery, in order. A part that stays down has none to wait for.
 [[nodiscard]] std::vector<judge::Interval> outages_of(const Payments& payments);
 

@@ -1,12 +1,14 @@
 // The list of checkers for payments by a user's own service: who was paid, whether its parts came
 // back, and whether the run was what its file asked for. See system_records.h.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
 #include "chaos/judge/fault_claims.h"
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/judge/quorum_claims.h"
 #include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/judge/listed_chain.h"
 #include "chaos/workload/payments/judge/system_records.h"
@@ -48,6 +50,41 @@ void count_orders(const PaymentFacts& facts, judge::Verdict& verdict) {
   }
 }
 
+// Its payment came just after a hold, and spends a coin that was unconfirmed until then.
+bool awaited_coin(const PaymentFacts& facts, const OrderFacts& order,
+                  const std::map<std::string, std::int64_t>& heights) {
+  if (order.payments.empty() || !order.seen) return false;
+  return std::ranges::any_of(facts.payments.chain.holds, [&](const MiningHold& hold) {
+    const auto was_held = [&](const std::string& coin) {
+      const auto mined = heights.find(coin.substr(0, coin.find(':')));
+      return mined != heights.end() && mined->second > hold.until_height;
+    };
+    return ends_with_hold({order.pending->from, order.seen->seen_us}, hold) &&
+           std::ranges::any_of(order.payments.front().tx->spends, was_held);
+  });
+}
+
+// An order is signed when its payment reaches the node. A service may refuse orders by design.
+std::vector<judge::QuorumOperation> orders_to_sign(const SystemHistory& history,
+                                                   const PaymentFacts& facts) {
+  std::map<std::string, std::int64_t> heights;  // by txid
+  for (const ChainTransaction& tx : facts.mined.all) heights[tx.txid] = tx.height;
+  std::map<std::string, const OrderFacts*> unlisted;
+  for (const OrderFacts& order : facts.orders) {
+    if (order.pending && !order.only_refused()) unlisted[order.order->id] = &order;
+  }
+  std::vector<judge::QuorumOperation> out;
+  for (const judge::RecordedOperation& op : history.operations) {
+    if (op.get() || op.not_sent || !unlisted.contains(op.key.str())) continue;
+    const OrderFacts& order = *unlisted.extract(op.key.str()).mapped();
+    judge::QuorumOperation one{op, order.seen.has_value(), awaited_coin(facts, order, heights)};
+    one.request.answered_us =
+        std::max(op.invoked_us, order.seen ? order.seen->seen_us : order.pending->to);
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
 void check_payments(SystemHistory& history, judge::Assessment& out) {
   take_faults(history);
   const Terms terms = system_terms(history);
@@ -60,7 +97,8 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   };
   if (const auto doubt = judge::separation_doubt(history, first_paid))
     facts.doubts.push_back(*doubt);
-  judge::state_fault_claims(history, first_paid, out);
+  const bool has_quorum = history.plan().quorum.has_value();
+  if (!has_quorum) judge::state_fault_claims(history, first_paid, out);
   const judge::PaymentProgress progress = service_progress(history);
   const auto why = progress.done_us.empty() ? never_accepted(history) : std::nullopt;
   if (why) out.doubt(judge::Topic::Invariants, *why);
@@ -75,10 +113,16 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   describe_outcome(facts, results, out);
   if (customers) state_customers(history, *customers, out);
   for (const judge::RuleResult& result : results) judge::state_result(history, result, out);
+  if (has_quorum && !facts.orders.empty()) {
+    experiment::registry()
+        .at<judge::QuorumClaims>(judge::kQuorumEntry)
+        .state(history, orders_to_sign(history, facts), out);
+    judge::state_fault_claims(history, first_paid, out);  // they read the quorum's invariants
+  }
   judge::Verdict& verdict = out.verdict;
   count_orders(facts, verdict);
   verdict.load_acknowledged = progress.done_us.size();
-  judge::measure_payments(history, progress, verdict);
+  judge::measure_payments(history, broadcast_progress(history), verdict);
   verdict.stories = payment_timelines(history, facts, results);
   judge::note_return_objectives(history, verdict);
   out.watched_until_us = history.payments.end_us;
@@ -104,6 +148,7 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
   judge::involve_parts_by(
       list, history->operations, seconds(history->plan().chain.hold_blocks_s).us,
       [&node = history->payments.node] { return node ? node->replies : judge::WitnessReplies(); });
+  if (history->plan().quorum) list.required = judge::required_of_quorum(experiment);
   list.floor_code = "floor-paid";
   list.labels = system_labels(*experiment.system);
   return list;

@@ -25,7 +25,8 @@ judge::FirstSuccess first_acceptances(const Payments& payments) {
   return judge::first_success_among(std::move(accepted));
 }
 
-// Of each order, from its first request until it was accepted or refused.
+// Of each order, from its first request until its payment reached the node or it was refused. In
+// records that lack those arrivals, an acceptance ends it.
 std::vector<judge::Wait> order_waits(const Payments& payments) {
   std::map<std::string, judge::Wait> orders;
   for (const Attempt& attempt : payments.attempts) {
@@ -40,6 +41,11 @@ std::vector<judge::Wait> order_waits(const Payments& payments) {
   std::vector<judge::Wait> out;
   for (auto& [id, order] : orders) {
     if (order.end_us == judge::kForever) order.end_us = payments.end_us;
+    if (payments.node && payments.node->arrivals.contains(id))
+      order = {order.start_us, std::max(order.start_us, payments.node->arrivals.at(id).seen_us),
+               false};
+    else if (payments.node && !order.unanswered)
+      order = {order.start_us, payments.end_us, true};
     out.push_back(order);
   }
   std::ranges::stable_sort(out, {}, &judge::Wait::start_us);
@@ -49,12 +55,17 @@ std::vector<judge::Wait> order_waits(const Payments& payments) {
 void describe_outages(const SystemHistory& history, const Payments& payments,
                       judge::Assessment& out) {
   const std::vector<judge::ServiceOutage> outages = order_outages(payments);
-  const judge::FirstSuccess first_acceptance = first_acceptances(payments);
+  std::vector<judge::Interval> paid;
+  for (const judge::Wait& wait : order_waits(payments)) {
+    if (!wait.unanswered) paid.push_back({wait.start_us, wait.end_us});
+  }
+  const judge::FirstSuccess first_success =
+      payments.node ? judge::first_success_among(std::move(paid)) : first_acceptances(payments);
   std::set<std::string> unproven;
   for (const judge::FaultRecord& fault : history.faults) {
     if (!fault.fired) continue;
     const std::int64_t until_us =
-        first_acceptance(fault.ready_us.value_or(payments.end_us)).value_or(payments.end_us);
+        first_success(fault.ready_us.value_or(payments.end_us)).value_or(payments.end_us);
     judge::Outage outage{fault.fault_id, fault.victim, std::nullopt,
                          fault.ready_us && judge::return_is_proven(history, fault),
                          judge::longest_outage(outages, {fault.sent_us, until_us}).us / 1000};
@@ -111,7 +122,7 @@ void weigh_holds(const SystemHistory& history, const Payments& payments,
   const std::int64_t after_us = std::int64_t{hold_blocks_s(history)} * 1'000'000;
   const std::vector<std::int64_t> confirmed_us = confirmations_us(history);
   for (const judge::FaultRecord& fault : history.faults) {
-    if (after_us == 0 || !fault.fired || !fault.ready_us) continue;
+    if (after_us == 0 || !fault.fired || !fault.ready_us || !fault.probe.empty()) continue;
     const std::int64_t due_us = *fault.ready_us + after_us - kClockSlackUs;
     // An activity may itself wait for a block, so only the time after it needs a hold.
     const fault::FaultKind* kind = fault::find_fault(fault.signal);

@@ -159,14 +159,14 @@ judge::Labels system_labels(const experiment::SystemPlan& system) {
       judge::own_system_labels(system, {{"confirmations", plan.chain.confirmations}});
   add_payout_bounds(plan, out.bounds);
   out.operation = "payment";
-  out.operation_latency = "request to acceptance";
+  out.operation_latency = "request to broadcast";
   out.plan_json = json_line(Json{{"system", system_plan_json(system)}});
   out.report_json = json_line(system_words(system));
   return out;
 }
 
 void describe_system(const SystemHistory& history, judge::Details& details) {
-  judge::describe_payments(history, service_progress(history), details);
+  judge::describe_payments(history, broadcast_progress(history), details);
   std::vector<const judge::ClientRequest*> accepted;
   for (const judge::RecordedOperation& op : history.operations) {
     if (!op.get() && outcome_of(op, history.plan().payment) == AttemptOutcome::Accepted)

@@ -300,4 +300,14 @@ judge::PaymentProgress service_progress(const SystemHistory& history) {
   return out;
 }
 
+judge::PaymentProgress broadcast_progress(const SystemHistory& history) {
+  judge::PaymentProgress accepted = service_progress(history);
+  if (!history.payments.node) return accepted;
+  judge::PaymentProgress out;
+  out.reply = accepted.reply;
+  for (const auto& [id, arrival] : history.payments.node->arrivals)
+    out.done_us.emplace(scratch::Text(id), arrival.seen_us);
+  return out;
+}
+
 }  // namespace roulette::chaos::workload::payments

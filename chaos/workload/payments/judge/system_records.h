@@ -40,6 +40,8 @@ void take_faults(SystemHistory& history);
                                         const PaymentPlan& plan);
 // A payment is done when the service first said yes.
 [[nodiscard]] judge::PaymentProgress service_progress(const SystemHistory& history);
+// It is done when it reached the node. Records that lack those times get service_progress().
+[[nodiscard]] judge::PaymentProgress broadcast_progress(const SystemHistory& history);
 
 // ---- system_coverage.cpp: it finds no violation, only doubts and waivers ----
 void describe_coverage(const SystemHistory& history, judge::Assessment& out);
@@ -64,7 +66,7 @@ void describe_system(const SystemHistory& history, judge::Details& details);
 
 [[nodiscard]] std::span<const judge::Wording> system_wording();
 
-// An order succeeds when it is accepted.
+// An order succeeds when its payment reaches the node, if the records say when that was.
 [[nodiscard]] std::vector<judge::ServiceOutage> order_outages(const Payments& payments);
 
 }  // namespace roulette::chaos::workload::payments

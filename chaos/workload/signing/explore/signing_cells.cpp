@@ -52,7 +52,7 @@ std::optional<CellDraft> rejoin_cell(const PlanContext& context, const Situation
 
 // No turn lasts longer than an approval covers.
 std::uint32_t threshold_hold_ms(const SigningPlan& plan, const ExploreScope& scope) {
-  return std::min(survivor_hold_ms(plan),
+  return std::min(survivor_hold_ms(plan.quorum),
                   std::max(scope.pause_ms, plan.objectives.outage_ms + kOutageMarginMs));
 }
 

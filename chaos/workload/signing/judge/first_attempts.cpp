@@ -46,6 +46,7 @@ bool FirstAttempts::is_first_attempt(const SignRequest& request, std::int64_t un
       request.answered_us < until_us && (request.answered || !history_.interrupted);
   return &history_.requests[digest.requests.front()] == &request && digest.purpose != "conflict" &&
          std::ranges::none_of(digest.requests, is_copy) && !was_kept_back(request) &&
+         !request.to_removed &&
          (has_ended || until_us - request.invoked_us > history_.outage_limit_us());
 }
 
@@ -88,7 +89,7 @@ bool FirstAttempts::is_plain_retry(const SignRequest& request, std::int64_t unti
   const Digest& digest = history_.digests[request.digest];
   return request.intent == "retry" && digest.purpose != "conflict" && digest.purpose != "check" &&
          (request.answered || request.unanswered) && request.answered_us < until_us &&
-         request.outcome != "refused" && !request.load_percent &&
+         request.outcome != "refused" && !request.load_percent && !request.to_removed &&
          higher_slot_sent_us(request) > request.answered_us && !was_kept_back(request);
 }
 

@@ -43,6 +43,10 @@ std::vector<const judge::FaultRecord*> returns_before(const SigningHistory& hist
   std::erase_if(out, [&](const judge::FaultRecord* one) {
     return one->sent_us < killed_us[history.part_of(one->victim)];
   });
+  for (const judge::FaultRecord& fault : history.reshared) {
+    if (!stretch.down.contains(fault.victim) && *fault.ready_us <= stretch.time.from)
+      out.push_back(&fault);
+  }
   return out;
 }
 
@@ -135,7 +139,8 @@ void require_evidence(const std::vector<ProbeRun>& probes,
 
 bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
                     std::int64_t until_us) {
-  if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
+  if (request.not_sent || request.to_removed || request.get() || request.invoked_us >= until_us)
+    return false;
   const auto members = judged.history.endpoint_members.find(request.coordinator);
   const auto stretch = std::ranges::partition_point(
       judged.timeline, [&](const Stretch& one) { return one.time.to <= request.invoked_us; });
@@ -207,6 +212,9 @@ void report_unproven_returns(const SigningJudgement& judged) {
       judged.out.state(judge::Claim::shown(kClaim, 1));
     else if (!is_excused)
       members.insert(judged.history.part_of(fault.victim));
+  }
+  for (const judge::FaultRecord& fault : judged.history.reshared) {
+    if (!judged.rejoined_us.contains(&fault)) members.insert(fault.victim);
   }
   if (members.empty()) return;
   judged.waive(

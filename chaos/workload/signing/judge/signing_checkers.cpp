@@ -45,30 +45,26 @@ constexpr Rule kRules[] = {
 
 // Those that must pass. Any other may go unexercised, but a doubt about it still prevents a pass.
 std::vector<std::string> required_invariants(const experiment::Experiment& experiment) {
-  std::vector<std::string> out{"signature-valid", "quorum-continuity"};
-  // An optional probe that was injected and yielded no evidence is such a doubt.
-  const bool optional = experiment.sequence && experiment.sequence->optional;
-  for (const experiment::FaultRule& rule : experiment.faults) {
-    if (!optional && !rule.probe.empty() && std::ranges::count(out, rule.probe) == 0)
-      out.push_back(rule.probe);
-  }
+  std::vector<std::string> out = judge::required_of_quorum(experiment);
+  out.insert(out.begin(), "signature-valid");
   if (signing_plan(*experiment.system).conflicting_slots)
     out.emplace_back("one-signature-per-slot");
   return out;
 }
 
-void apply_rules(SigningJudgement& judged) {
+void apply_rules(SigningJudgement& judged, std::span<const Rule> rules) {
   const SigningHistory& history = judged.history;
   judge::Verdict& verdict = judged.out.verdict;
   std::vector<std::string> harms;
-  for (const Rule& rule : kRules) {
+  for (const Rule& rule : rules) {
     judge::Findings findings(history, rule.id);
     rule.check(judged, findings);
     judge::InvariantResult& result = verdict.invariants.emplace_back(findings.result());
     if (rule.find_earliest != nullptr) rule.find_earliest(history, result);
     if (result.status == judge::InvariantStatus::Fail) harms.emplace_back(rule.harm);
   }
-  if (!harms.empty()) verdict.harm = "The signer " + joined(harms, "; it ");
+  if (harms.empty()) return;
+  verdict.harm += (verdict.harm.empty() ? "The signer " : "; the signer ") + joined(harms, "; it ");
 }
 
 // A part that came back after the last fresh digest may have broken the group unseen.
@@ -109,7 +105,8 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   if (damaged != history.sources.end()) return leave_open(history, *damaged, out);
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
   count_digests(judged);
-  apply_rules(judged);
+  apply_rules(judged, kRules);
+  check_removed_members(judged);
   note_sessions(judged);
   check_signature_form(judged);
   check_jobs(judged);
@@ -136,6 +133,12 @@ void SigningJudgement::violated(judge::Findings& findings, SigningViolation inci
   constexpr std::ptrdiff_t kTimelinesPerCode = 3;
   if (std::ranges::count_if(incidents, same) < kTimelinesPerCode)
     incidents.push_back(std::move(incident));
+}
+
+void apply_quorum_rules(SigningJudgement& judged) {
+  const auto* first = std::ranges::find(kRules, &threshold_enforced, &Rule::check);
+  const auto* last = std::ranges::find(kRules, &quorum_continuity, &Rule::check);
+  apply_rules(judged, {first, last + 1});
 }
 
 judge::CheckerList signing_checkers(const experiment::Experiment& experiment) {

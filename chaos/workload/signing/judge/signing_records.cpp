@@ -229,11 +229,14 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
   history.tap_members = terms.value("tap_members", history.tap_members);
   history.replicated = terms.value("replicated", history.replicated);
+  note_resharings(history);
+  const auto is_to_removed = [&](std::size_t one) { return history.requests[one].to_removed; };
   std::int64_t last_us = 0;
   for (Digest& digest : history.digests) {
     if (digest.requests.empty()) continue;
     sum_up(history.requests, digest);
     last_us = std::max(last_us, digest.until_us);
+    if (std::ranges::all_of(digest.requests, is_to_removed)) continue;
     if ((digest.purpose != "conflict" && digest.purpose != "check") || digest.signed_by)
       history.wanted.push_back(&digest);
   }

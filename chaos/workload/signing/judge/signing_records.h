@@ -15,6 +15,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
+#include "chaos/judge/quorum_claims.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/judge/wording.h"
 #include "chaos/record/session_lines.h"
@@ -38,6 +39,7 @@ struct SignRequest : judge::ClientRequest {
   Hash32 signed_hash{};  // the digest, or AnswerCheck::signed_hash() of a real message
   AnswerDefect defect = AnswerDefect::Signature;
   bool valid = false;
+  bool to_removed = false;  // it failed at the URL of a member that had been told to leave
 };
 
 // One digest, over all requests for it.
@@ -97,6 +99,8 @@ struct SigningHistory : judge::RunRecords {
     return tap_members.contains(victim) ? tap_members.at(victim) : victim;
   }
   std::vector<std::string> replicated;  // parts whose other pods have to take over
+  // The end of each resharing, as a fault from which each member has returned.
+  std::vector<judge::FaultRecord> reshared;
   std::vector<Session> sessions;
   bool sessions_are_cut = false;  // later messages are missing from them
   std::vector<EarlierSignature> earlier;
@@ -123,6 +127,12 @@ struct SigningHistory : judge::RunRecords {
 
 // After the requests. A session of an operation that is not among them has no digest.
 void read_sessions(const std::string& run_dir, SigningHistory& history);
+// After the requests and the faults. Sets `reshared` and `to_removed`.
+void note_resharings(SigningHistory& history);
+// See judge::QuorumClaims.
+void state_quorum_claims(const judge::RunRecords& records,
+                         const std::vector<judge::QuorumOperation>& operations,
+                         judge::Assessment& out);
 void read_signing_run(const std::string& run_dir, SigningHistory& history);
 [[nodiscard]] judge::CheckerList signing_checkers(const experiment::Experiment& experiment);
 

@@ -56,6 +56,14 @@ struct ProbeRun {
   judge::Interval time;
 };
 
+// ---- signing_checkers.cpp ----
+// `threshold-enforced`, `member-rejoins` and `quorum-continuity`.
+void apply_quorum_rules(SigningJudgement& judged);
+
+// ---- removed_members.cpp ----
+// Its part of the claim `removed-members-excluded`: what their own URLs answered.
+void check_removed_members(const SigningJudgement& judged);
+
 // ---- request_states.cpp ----
 // Puts each digest into exactly one state, for the verdict's counts and its headline.
 void count_digests(const SigningJudgement& judged);

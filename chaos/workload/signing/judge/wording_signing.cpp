@@ -59,6 +59,12 @@ std::span<const judge::Wording> signing_wording() {
        "and reported ready[, because {absent} could not run]",
        "Make a restarted member reconnect and exchange new nonces, and make its peers discard what "
        "they hold for its earlier process. Report ready only after that."},
+      {"removed-member-signed", "{member} signed a new digest at its own URL after its removal",
+       "Make the remaining members refuse a removed one, and discard the shares that fit its own."},
+      {"removed-member-not-asked",
+       "{member} was not seen to sign at its own URL before its removal, and to refuse after it",
+       "List the own URL of every member under `urls`, and let the load go on after the "
+       "procedure."},
       {"slot-signed-twice",
        "slot {slot} was signed for digest {digest}, and also for digest {first_digest} ({first})",
        "Write the slot to disk and sync it before the signature is released, and refuse to sign "
