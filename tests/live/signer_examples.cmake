@@ -19,6 +19,14 @@ tool_test(NAME "bifrost stops signing when a member is killed in a round, or its
   TIMEOUT 150 SLOW COMMAND signer_examples_test.py Bifrost.test_kills)
 tool_test(NAME "bifrost enforces its threshold, and a restarted member does not rejoin in time"
   TIMEOUT 150 SLOW COMMAND signer_examples_test.py Bifrost.test_probes)
+tool_test(NAME "a FROST group over NATS passes the threshold probe"
+  TIMEOUT 400 SLOW COMMAND signer_examples_test.py NatsFrost.test_correct)
+tool_test(NAME "a FROST group over NATS that shuns a restarted member fails"
+  TIMEOUT 400 SLOW COMMAND signer_examples_test.py NatsFrost.test_never_chosen_again)
+tool_test(NAME "a FROST group over NATS whose leader has the whole key fails"
+  TIMEOUT 400 SLOW COMMAND signer_examples_test.py NatsFrost.test_whole_key)
+tool_test(NAME "a FROST member on NATS repeats its nonces after a restore, and its twin passes"
+  TIMEOUT 400 SLOW COMMAND signer_examples_test.py NatsFrost.test_restore)
 tool_test(NAME "a slow first request does not hide a signer that forgot its slots"
   TIMEOUT 150 COMMAND signer_accounts_test.py Slots.test_slow)
 tool_test(NAME "a failing first request does not hide a signer that forgot its slots"

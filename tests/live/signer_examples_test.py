@@ -1,5 +1,5 @@
 """The shipped signing experiments, run as a reader would: the toy group with each planted flaw and
-without it, a SoftHSM signer beside it, and @frostr/bifrost.
+without it, a SoftHSM signer beside it, @frostr/bifrost, and the FROST group over NATS.
 
 Invariant: only the ports differ from the shipped files.
 """
@@ -16,7 +16,7 @@ from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, run_folder
 from system_test import connects
 
 SHIPPED = ROOT / "chaos/experiments/signing"
-PORT = re.compile(r"\b28[12]\d\d\b")
+PORT = re.compile(r"\b28[123]\d\d\b")
 
 
 class Copy:
@@ -27,7 +27,7 @@ class Copy:
         shutil.copytree(SHIPPED, self.folder, dirs_exist_ok=True,
                         ignore=shutil.ignore_patterns("node_modules", "runs", "__pycache__"))
         (self.folder / "node_modules").symlink_to(ROOT / "tests/npm/node_modules")
-        self.ports, spare = {}, free_ports(16)
+        self.ports, spare = {}, free_ports(24)
 
         def free(found):
             if found[0] not in self.ports:
@@ -41,11 +41,11 @@ class Copy:
         return subprocess.run([*map(str, words)], cwd=self.folder / inside, text=True,
                               capture_output=True, stdin=subprocess.DEVNULL, timeout=timeout)
 
-    def run(self, file, *flags):
+    def run(self, file, *flags, timeout=100 * PATIENCE):
         """Runs the file in its own folder; nothing may be left listening."""
         path = self.folder / file
         done = self.call(TOOL, "run", path.name, "--runs", self.folder / "results", "--keep",
-                         *flags, inside=path.parent)
+                         *flags, inside=path.parent, timeout=timeout)
         tap = self.ports["28210"]
         if connects(int(tap)):  # a tap outlives its run
             self.call(TOOL, "tap", "stop", "127.0.0.1:" + tap)
@@ -172,6 +172,34 @@ class Bifrost(unittest.TestCase):
         self.assertIn("member-rejoins", rejoin.invariants("fail"), rejoin.output)
         self.assertIn("failed to derive secret from nonce code", rejoin.log("member-1"))
         self.assertIn("threshold-enforced", threshold.invariants("pass"), threshold.output)
+
+
+class NatsFrost(unittest.TestCase):
+    """One run at a time, because five members that start together need the processor."""
+
+    def run_it(self, name, flaw):
+        return Copy(self, f"nats-frost-{name}-{flaw}").run(
+            f"nats-frost/{name}.yaml", "--var", "flaw=" + flaw,
+            "--var", f"nats_server={ROOT}/build/nats/usr/sbin/nats-server", timeout=300 * PATIENCE)
+
+    def test_correct(self):
+        run = self.run_it("experiment", "none").expect()
+        for invariant in ("threshold-enforced", "member-rejoins", "quorum-continuity"):
+            self.assertIn(invariant, run.invariants("pass"), run.output)
+
+    def test_never_chosen_again(self):
+        run = self.run_it("experiment", "never-chosen-again")
+        self.assertEqual(run.verdict["verdict"], "fail", run.output)
+        self.assertLessEqual(set(run.invariants("fail")), {"member-rejoins", "quorum-continuity"},
+                             run.output)
+
+    def test_whole_key(self):
+        self.run_it("experiment", "whole-key").expect("threshold-enforced")
+
+    def test_restore(self):
+        correct = self.run_it("restore", "none").expect()
+        self.assertIn("member-rejoins", correct.invariants("pass"), correct.output)
+        self.run_it("restore", "nonces-on-disk").expect("nonce-unique")
 
 
 if __name__ == "__main__":
