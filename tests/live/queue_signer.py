@@ -36,7 +36,8 @@ def main() -> None:
         if mode == "limited" and sum(at > now - 1 for at, _ in list(jobs.values())) >= 4:
             raise Failure(429, "slow down")
         nonce = 7 if mode == "repeats" else 1 + secrets.randbelow(CURVE.order - 1)
-        made = SCHEMES[scheme].sign(key_at(request["path"]), nonce, bytes.fromhex(request["digest"]))
+        digest = bytes.fromhex(request["digest"])
+        made = SCHEMES[scheme].sign(key_at(request["path"]), nonce, digest)
         jobs[request["id"]] = (now, "" if mode == "drops" and len(jobs) == 4 else made.hex())
         return {"job": request["id"]}
 

@@ -67,14 +67,11 @@ std::optional<PlanDefect> service_part_defect(const experiment::SystemPlan& syst
         shares_container(service, *service_of(other)))
       return PlanDefect{at, "part " + other.name + " has the same container: remove one of them"};
   }
-  std::set<std::uint16_t> ports;
+  std::set<std::string> servers;
   for (const experiment::TapPlan& tap : system.taps) {
-    const std::optional<experiment::HostPort> server = experiment::split_address(tap.to);
-    if (tap.beside == part.name && tap.listen.empty() && server &&
-        !ports.insert(server->port).second)
+    if (tap.beside == part.name && tap.listen.empty() && !servers.insert(lower_case(tap.to)).second)
       return PlanDefect{"/taps/" + tap.name,
-                        "a tap beside a container takes its connections to every server with that "
-                        "port, and another tap has this port: remove one of them"};
+                        "another tap already gets these connections: remove one of them"};
   }
   return std::nullopt;
 }

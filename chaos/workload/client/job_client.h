@@ -9,14 +9,10 @@
 #include <memory>
 #include <string>
 
+#include "chaos/workload/client/job_states.h"
 #include "chaos/workload/client/service_client.h"
 
 namespace roulette::chaos::workload {
-
-// Reply::job. Unknown: the server that accepted it answers 404 or 410. Silent: its last poll
-// failed.
-inline constexpr char kJobFailed[] = "failed", kJobOpen[] = "open", kJobUnknown[] = "unknown",
-                      kJobSilent[] = "silent";
 
 class JobClient final : public ServiceClient {
  public:

@@ -47,12 +47,6 @@ Result<std::string> text_at_key_url(const RequestTemplate& request) {
 
 }  // namespace
 
-ValueSource read_value_source(const json& object) {
-  ValueSource out{object.value("file", ""), read_request(object), object.value("field", "")};
-  out.request.method = "GET";
-  return out;
-}
-
 Result<std::string> value_at_source(const ValueSource& source) {
   Result<std::string> text = source.file.empty() ? text_at_key_url(source.request)
                                                  : text_of_key_file(with_home(source.file));

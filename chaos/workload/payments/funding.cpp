@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "chaos/base/text/words.h"
+#include "chaos/workload/client/value_source.h"
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
-#include "chaos/workload/client/value_source.h"
+#include "chaos/workload/client/value_source_plan.h"
 #include "chaos/workload/payments/judge/payment_records.h"
 #include "chaos/workload/payments/own_node.h"
 #include "common/bitcoin/script.h"

@@ -10,6 +10,7 @@ chaos_module(answer_check.cpp digests.cpp earlier_slot.cpp endpoint_rounds.cpp f
   judge/first_attempts.cpp judge/form_rule.cpp judge/queue_rules.cpp
   judge/probe_rules.cpp judge/quorum_timeline.cpp judge/recovery_rule.cpp judge/request_states.cpp
   judge/signature_rules.cpp judge/signing_cause.cpp judge/signing_checkers.cpp
-  judge/quorum_claims.cpp judge/removed_members.cpp judge/session_rules.cpp judge/signing_display.cpp
+  judge/quorum_claims.cpp judge/removed_members.cpp judge/session_rules.cpp
+  judge/signing_display.cpp
   judge/signing_metrics.cpp judge/signing_records.cpp judge/slot_rule.cpp
   judge/threshold_rule.cpp judge/tool_time.cpp judge/wording_signing.cpp)

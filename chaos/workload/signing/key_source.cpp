@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "chaos/workload/client/value_source.h"
 #include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
 

@@ -13,7 +13,7 @@
 
 #include "chaos/base/signature/public_key.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/workload/client/value_source.h"
+#include "chaos/workload/client/value_source_plan.h"
 #include "chaos/workload/signing/messages/message_plan.h"
 
 namespace roulette::chaos::workload::signing {

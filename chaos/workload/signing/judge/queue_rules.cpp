@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "chaos/workload/client/job_client.h"
+#include "chaos/workload/client/job_states.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/strings.h"
 

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "chaos/judge/own_system.h"
-#include "chaos/workload/client/job_client.h"
+#include "chaos/workload/client/job_states.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/strings.h"
 
