@@ -54,6 +54,7 @@ extensions:
           check: [python3, -B, tests/known_bugs/resharing/ceremony.py, check,
                   '${first_port}', '${second_port}', '${third_port}']
           repeatable: true
+          reshares: true
           timeout_ms: 5000
           retry_after_ms: 200
       signing:

@@ -44,6 +44,7 @@ extensions:
         refresh:
           command: [curl, -sS, --fail, --noproxy, "*", -d, "{}",
                     "http://127.0.0.1:${coordinator_port}/refresh"]
+          reshares: true
       signing:
         scheme: bip340
         protocol: frost

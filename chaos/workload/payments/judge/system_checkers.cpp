@@ -12,6 +12,8 @@
 #include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/judge/listed_chain.h"
 #include "chaos/workload/payments/judge/system_records.h"
+#include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -85,8 +87,18 @@ std::vector<judge::QuorumOperation> orders_to_sign(const SystemHistory& history,
   return out;
 }
 
+// For records that do not say when a payment reached the node.
+void label_latency_until_acceptance(judge::Labels& labels) {
+  labels.operation_latency = "request to acceptance";
+  ordered_json words = ordered_json::parse(labels.report_json);
+  words["done"] = "accepted";
+  words["done_noun"] = "acceptance";
+  labels.report_json = json_line(words);
+}
+
 void check_payments(SystemHistory& history, judge::Assessment& out) {
   take_faults(history);
+  if (!history.payments.node) label_latency_until_acceptance(out.verdict.labels);
   const Terms terms = system_terms(history);
   PaymentFacts facts(history.payments, terms);
   for (judge::Finding& doubt : coverage_doubts(history)) facts.doubts.push_back(std::move(doubt));
@@ -97,8 +109,10 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   };
   if (const auto doubt = judge::separation_doubt(history, first_paid))
     facts.doubts.push_back(*doubt);
-  const bool has_quorum = history.plan().quorum.has_value();
-  if (!has_quorum) judge::state_fault_claims(history, first_paid, out);
+  // Without the arrivals, every order would count as unsigned.
+  const bool judges_quorum =
+      history.plan().quorum && history.payments.node && !facts.orders.empty();
+  if (!judges_quorum) judge::state_fault_claims(history, first_paid, out);
   const judge::PaymentProgress progress = service_progress(history);
   const auto why = progress.done_us.empty() ? never_accepted(history) : std::nullopt;
   if (why) out.doubt(judge::Topic::Invariants, *why);
@@ -113,7 +127,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   describe_outcome(facts, results, out);
   if (customers) state_customers(history, *customers, out);
   for (const judge::RuleResult& result : results) judge::state_result(history, result, out);
-  if (has_quorum && !facts.orders.empty()) {
+  if (judges_quorum) {
     experiment::registry()
         .at<judge::QuorumClaims>(judge::kQuorumEntry)
         .state(history, orders_to_sign(history, facts), out);

@@ -72,8 +72,8 @@ Json system_words(const experiment::SystemPlan& system) {
                              : "");
   out["tables"] = judge::part_and_tap_tables(system);
   out["completed"] = "payments in blocks";
-  out["done"] = "accepted";
-  out["done_noun"] = "acceptance";
+  out["done"] = "broadcast";
+  out["done_noun"] = "broadcast";
   out["members"] = {{"what", "parts that serve"}, {"all", system.parts.size()}};
   out["preflight"] =
       "No fault is injected before a first payment has reached the chain through every tap.";
@@ -91,6 +91,12 @@ Json system_words(const experiment::SystemPlan& system) {
   for (const auto& [id, rule] : experiment::registry().all<judge::ClaimRule<PaymentFacts>>()) {
     if (rule->sentence != nullptr) out["invariants"][id] = rule->sentence;
   }
+  if (!plan.quorum) return out;
+  Json& sentences = out["invariants"];
+  sentences["threshold-enforced"] = "No new order was paid while too few members were running.";
+  sentences["member-rejoins"] = "Orders were paid when a member that had returned was needed.";
+  sentences["quorum-continuity"] =
+      "While a quorum was up, payments never stopped for longer than the objective.";
   return out;
 }
 
