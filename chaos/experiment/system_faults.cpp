@@ -156,6 +156,7 @@ void read_system_target(const json& object, const SystemPlan& system, FaultRule&
   if (const json trigger = object.value("trigger", json::object()); trigger.contains("round")) {
     target.part = member_of_round(written, system);
     std::get<PointTrigger>(rule.trigger).point = point_of_round(trigger, target.part, system);
+    rule.other_instance = true;  // the tap is the member's own, so the sender does not matter
   } else if (written == "member") {
     target.parts = system.workload->quorum_plan()->parts;
     target.mode = TargetMode::One;
