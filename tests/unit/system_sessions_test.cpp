@@ -113,6 +113,8 @@ TEST_CASE("a JSON member is found at any depth, whatever its type") {
   CHECK(json_member_text(R"({"a": {"r" : ["1", "2"], "s": 3}})", "r") == R"(["1", "2"])");
   CHECK(json_member_text(R"({"kind": "r", "r": "5"})", "r") == R"("5")");
   CHECK(json_member_text(R"({"r": null})", "r").empty());
+  CHECK(json_member_text(R"({"r": "", "a": {"r": []}})", "r").empty());
+  CHECK(json_member_text(R"({"r": "", "a": {"r": "5"}})", "r") == R"("5")");
   CHECK(json_member_text(R"({"r")", "r").empty());
 }
 

@@ -106,7 +106,8 @@ std::string_view json_member_text(std::string_view bytes, std::string_view name)
       if (depth < 0 || (depth == 0 && c == ',')) break;
     }
     const std::string_view value = bytes.substr(from, end - from);
-    return value.starts_with("null") ? "" : value;
+    // Some encoders write an unset member into every message.
+    if (!value.starts_with("null") && std::ranges::any_of(value, is_alphanumeric)) return value;
   }
   return {};
 }

@@ -87,7 +87,7 @@ void check_member_nonces(SigningJudgement& judged, judge::Findings& findings) {
         unseen.erase(member.member);
         const NonceUse use{&session, &member};
         const NonceUse& first = uses.emplace(nonce, use).first->second;
-        if (first.session != &session)
+        if (first.session->digest != session.digest)
           judged.violated(findings, member_nonce_reused(history, nonce, first, use));
       }
     }
