@@ -17,6 +17,7 @@
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/short_form.h"
+#include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/witness_kind.h"
 
@@ -88,6 +89,21 @@ const experiment::WitnessKind* witness_kind_of(const json& system) {
   return nullptr;
 }
 
+// What is wrong in the workload or in `faults`, whatever the parts and the taps are.
+std::optional<PlanDefect> defect_without_stack(const json& extension) {
+  if (auto defect = experiment::workload_keys_defect(extension)) return defect;
+  experiment::SystemPlan system;
+  system.workload = experiment::read_workload_plan(extension.at("system"));
+  const json faults = extension.value("faults", json::array());
+  for (std::size_t i = 0; i < faults.size(); ++i) {
+    const auto defect =
+        experiment::fault_keys_defect(faults[i], system, extension.contains("sequence"));
+    if (defect && defect->pointer != "/trigger/round")  // a round needs its tap
+      return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
+  }
+  return std::nullopt;
+}
+
 // The schema requires keys that the stack will supply, so they are lent for the check.
 Result<YamlDocument> checked_long_form(YamlDocument document, const std::string& path) {
   json& system = *system_in(document.tree);
@@ -109,7 +125,7 @@ Result<YamlDocument> checked_long_form(YamlDocument document, const std::string&
     return experiment::error_at(path, experiment::line_of_pointer(whole.lines, violation->pointer),
                                 violation->what);
   const std::string at = "/extensions/0";
-  if (const auto defect = experiment::workload_keys_defect(whole.tree.at(json::json_pointer(at)));
+  if (const auto defect = defect_without_stack(whole.tree.at(json::json_pointer(at)));
       defect && (witness.empty() || !defect->pointer.starts_with("/system/" + witness)))
     return experiment::error_at(
         path, experiment::line_of_pointer(whole.lines, at + defect->pointer), defect->what);
