@@ -21,11 +21,36 @@ namespace {
 constexpr int kProjectLookMs = 500;
 constexpr Duration kFailedServiceGrace = seconds(10);  // its policy may restart it
 constexpr Duration kFindNodeLimit = seconds(20);
+constexpr Duration kSetUpJobLimit = seconds(60);  // a service that runs longer is a part
 
 std::string stack_key(const ComposePlan& plan) {
   const Result<std::string> socket = engine_of(plan);
   return json_line(json::array({socket ? *socket : "", plan.files, plan.project, plan.profiles,
                                 plan.without, plan.shared, plan.allowed, plan.publish}));
+}
+
+// Nothing else in a Compose file marks a job on which no service depends.
+bool is_set_up_job(const json& model, const ContainerFacts& container) {
+  const json& service = member_or_null(member_or_null(model, "services"), container.service);
+  return member_or_null(service, "restart") == "no" && container.health_check.empty() &&
+         !service.contains("expose");
+}
+
+// Until each has ended. One that fails is reported by Project::await_services().
+Status await_set_up_jobs(const EngineApi& engine, const OwnProject& project,
+                         const ComposePlan& plan) {
+  const std::int64_t until_us = runtime::monotonic_us() + kSetUpJobLimit.us;
+  const auto is_at_work = [&](const ContainerFacts& one) {
+    return one.runs() && is_set_up_job(project.data().model, one) &&
+           std::ranges::count(plan.ignored, one.service) == 0;
+  };
+  while (runtime::monotonic_us() < until_us) {
+    const Result<Containers> all = engine.containers(project.name());
+    if (!all) return all.error();
+    if (std::ranges::none_of(*all, is_at_work)) break;
+    ::poll(nullptr, 0, kProjectLookMs);
+  }
+  return {};
 }
 
 struct FoundNode {
@@ -97,6 +122,7 @@ Status Project::start_copy() {
       OwnProject::start(plan_, engine_, static_cast<std::uint32_t>(copies_.size() + 1),
                         use_ == experiment::StackUse::Continue);
   if (!started) return started.error();
+  if (Status ended = await_set_up_jobs(engine_, **started, plan_); !ended) return ended;
   if (Status up = await_services((*started)->name()); !up) return up;
   copies_.push_back(std::move(started).value());
   return {};
