@@ -87,9 +87,10 @@ std::optional<CallPoint> call_anchor_of(const FaultRule& rule) {
   return trigger == nullptr ? std::nullopt : parse_call_point(trigger->after);
 }
 
-bool has_disposable_data(const PartPlan& part) {
+// A part's own `disposable` may have been set only to allow a kill, so the fault must name it.
+bool has_disposable_data(const PartPlan& part, const FaultRule& rule) {
   if (part.target.has_volumes)
-    return (part.disposable || part.data.disposable) &&
+    return (part.data.disposable || (part.disposable && rule.target.part == part.name)) &&
            (part.target.lists_volumes || part.data.dir.starts_with('/'));
   return part.is_started_by_run() && !part.is_remote() && part.data.disposable;
 }
@@ -124,18 +125,18 @@ std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const Faul
   const std::vector<const PartPlan*> victims = possible_victim_parts(system, rule);
   // Where the run chooses the victim, a fault that finds one without such data is not proven.
   const auto is_fit = [&](const PartPlan* part) {
-    return has_disposable_data(*part) &&
+    return has_disposable_data(*part, rule) &&
            (!part->target.has_volumes || fills || rule.fault->name == "SIGKILL");
   };
   if (is_found_late(rule.target.part) && std::ranges::any_of(victims, is_fit)) return std::nullopt;
   for (const PartPlan* part : victims) {
     if (is_fit(part)) continue;
     if (part->target.has_volumes && !power) {
-      if (has_disposable_data(*part))
+      if (has_disposable_data(*part, rule))
         return PlanDefect{"/signal", name + " needs a container that is kept down: use SIGKILL"};
       return PlanDefect{at,
                         name + " destroys data of " + part->name + ": allow that with " +
-                            (part->target.lists_volumes
+                            (part->target.lists_volumes && rule.target.part == part->name
                                  ? "`disposable: true`"
                                  : remedy + ", where PATH is absolute and inside the container")};
     }
@@ -165,7 +166,7 @@ void allow(PartPlan& part, const FaultRule& rule) {
   part.needs.slowing |= rule.fault->slows_cpu;
   part.signals.pause |= part.needs.slowing;
   part.needs.keeps_down |= rule.fault->name == "SIGKILL" && rule.recover.keeps_down;
-  if (!has_disposable_data(part)) return;
+  if (!has_disposable_data(part, rule)) return;
   part.needs.filling |= rule.fault->fills_disk;
   part.needs.power_loss |= rule.fault->watches_writes && !part.is_remote();
   part.needs.wipe |= rule.recover.how == targets::RecoverHow::Wiped;

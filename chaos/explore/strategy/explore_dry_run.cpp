@@ -33,7 +33,8 @@ experiment::SystemPlan with_explored_needs(const experiment::Experiment& explore
       const bool has_own_cut = part.is_remote() && !topology.is_dependency(part.name);
       part.signals.kill = part.signals.kill || kind->role == KindRole::Crash;
       part.needs.network = part.needs.network || (cuts && has_own_cut);
-      part.needs.wipe = part.needs.wipe || (kind->role == KindRole::Disk && part.data.disposable);
+      part.needs.wipe = part.needs.wipe ||
+                        (kind->role == KindRole::Disk && part.data.disposable && !part.is_remote());
     }
   }
   const bool upgrades = std::ranges::all_of(fault::fault_table(), [&scope](const auto* kind) {

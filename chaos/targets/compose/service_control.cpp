@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <filesystem>
 #include <future>
 #include <map>
 #include <set>
@@ -18,6 +19,7 @@
 #include "chaos/targets/compose/replacement.h"
 #include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/process/kill_hazard.h"
+#include "common/base/json_text.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::targets::compose {
@@ -218,11 +220,14 @@ class ServiceControl final : public PartControl,
     if (all.size() != 1)
       return Error{ErrorKind::Refused,
                    "a disk fault needs a part with one container: name it with `replica`"};
-    const Result<std::vector<std::string>> dirs = data_directories(all.front()->facts);
-    if (!dirs) return dirs.error();
-    return project().link()->ask(kComposeAgentService, "volumes",
-                                 {{"id", all.front()->facts.id}, {"step", step}, {"dirs", *dirs}},
-                                 kVolumeCallLimit);
+    if (data_dirs_.empty()) {  // before the load, because the engine may be slow
+      Result<std::vector<std::string>> dirs = data_directories(all.front()->facts);
+      if (!dirs) return dirs.error();
+      data_dirs_ = std::move(dirs).value();
+    }
+    return project().link()->ask(
+        kComposeAgentService, "volumes",
+        {{"id", all.front()->facts.id}, {"step", step}, {"dirs", data_dirs_}}, kVolumeCallLimit);
   }
 
   Result<Incarnation> end_one(const char* operation, int number) {
@@ -367,32 +372,58 @@ class ServiceControl final : public PartControl,
                                                           : opened->containers_of(service());
   }
 
-  // A running container that writes to the same place would lose its data too.
-  std::string other_writer(const ContainerFacts& own, const std::string& source) const {
-    for (const ProjectContainer& other : project().containers()) {
-      if (other.facts.id == own.id || !other.facts.runs() || source.empty()) continue;
-      for (const ContainerFacts::Mount& mount : other.facts.mounts) {
-        if (mount.is_writable && mount.source == source) return name_of(&other);
+  // Why the data in this mount is not the container's alone; empty if it is.
+  Result<std::string> why_shared(const ContainerFacts& own,
+                                 const ContainerFacts::Mount& mount) const {
+    if (!mount.is_volume)
+      return std::string(mount.source.empty() ? "" : "is a folder of the engine's machine");
+    const Result<json> running = project().engine().ask("GET", "/containers/json");
+    if (!running) return running.error();
+    std::string name;
+    std::map<std::string, std::string> writers;  // of any project, by volume
+    for (const json& container : *running) {
+      const std::string id = string_member(container, "Id");
+      for (const json& one : member_or_null(container, "Mounts")) {
+        if (id == own.id && string_member(one, "Destination") == mount.target)
+          name = string_member(one, "Name");
+        if (id != own.id && member_or_null(one, "RW") != false)
+          writers[string_member(one, "Name")] = id;
       }
     }
-    return "";
+    if (name.empty()) return std::string("is not among the volumes that the engine lists");
+    if (writers.contains(name)) return "is also written by container " + writers.at(name);
+    const Result<json> volume = project().engine().volume(name);
+    if (!volume) return volume.error();
+    const json& options = member_or_null(*volume, "Options");
+    const std::string device = string_member(options, "device");
+    if (device.empty() || string_member(options, "type") == "tmpfs") return std::string();
+    return "is a volume that stands for " + device;
   }
 
   Result<std::vector<std::string>> data_directories(const ContainerFacts& own) const {
-    const std::string& stated = part_.data.dir;
+    const std::string stated = std::filesystem::path(part_.data.dir).lexically_normal();
     const std::string remedy = ": set `data.dir` to the path of a volume that only this part uses";
     if (stated.empty() && !project().plan().shared.empty())
       return Error{ErrorKind::Refused, "`compose.share` may name one of its volumes" + remedy};
-    std::vector<std::string> out;
+    if (!stated.empty() && (!stated.starts_with('/') || stated.starts_with("//")))
+      return Error{ErrorKind::Refused, stated + " does not begin with one slash" + remedy};
+    std::map<std::string, const ContainerFacts::Mount*> mounts;  // by data directory
     for (const ContainerFacts::Mount& mount : own.mounts) {
-      if (stated.empty() ? !mount.is_volume || !mount.is_writable
-                         : !(stated + "/").starts_with(mount.target + "/"))
+      if (stated.empty() && mount.is_volume && mount.is_writable) mounts[mount.target] = &mount;
+      if (stated.empty() ||
+          !(stated + "/").starts_with((std::filesystem::path(mount.target) / "").string()))
         continue;
-      if (const std::string other = other_writer(own, mount.source); !other.empty())
-        return Error{
-            ErrorKind::Refused,
-            std::string(other).append(" writes to ").append(mount.target + " too" + remedy)};
-      out.push_back(mount.target);
+      if (!mounts.contains(stated) || mounts.at(stated)->target.size() < mount.target.size())
+        mounts[stated] = &mount;
+    }
+    std::vector<std::string> out;
+    for (const auto& [dir, mount] : mounts) {
+      const Result<std::string> why = why_shared(own, *mount);
+      if (!why) return why.error();
+      if (!why->empty())
+        return Error{ErrorKind::Refused,
+                     std::string(mount->target).append(" ").append(*why).append(remedy)};
+      out.push_back(dir);
     }
     if (!stated.empty()) return std::vector{stated};
     if (out.empty()) return Error{ErrorKind::Refused, "it has no writable volume" + remedy};
@@ -460,8 +491,9 @@ class ServiceControl final : public PartControl,
   std::map<const ProjectContainer*, std::uint64_t> last_hit_;
   std::map<std::string, std::ptrdiff_t> open_taps_;  // by network
   ProjectContainer *victim_ = nullptr, *paused_ = nullptr;
-  Incarnation hit_;            // of `victim_`
-  std::string hit_container_;  // its id at that time
+  Incarnation hit_;                     // of `victim_`
+  std::string hit_container_;           // its id at that time
+  std::vector<std::string> data_dirs_;  // inside its container, once they are checked
 };
 
 }  // namespace

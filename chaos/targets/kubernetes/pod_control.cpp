@@ -9,8 +9,11 @@
 #include <algorithm>
 #include <csignal>
 #include <deque>
+#include <filesystem>
 #include <functional>
+#include <map>
 #include <set>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -235,6 +238,9 @@ class PodControl final : public PartControl,
       if (pods.size() != 1)
         return Error{ErrorKind::Refused,
                      "a disk fault needs a part with one pod: name it with `pod`"};
+      if (pods.front().uid != with_volumes_.uid) {
+        if (const Status own = check_volume(pods.front()); !own) return own.error();
+      }
       with_volumes_ = pods.front();
     }
     const Result<agent::Link*> link = agent_on(with_volumes_.node);
@@ -428,6 +434,56 @@ class PodControl final : public PartControl,
   KubernetesApi& api() const { return api_of(places_); }
   std::string name_of(const PodFacts& pod) const {
     return "pod " + plan().name_space + "/" + pod.name;
+  }
+
+  // The volume that holds `data.dir` must be this container's alone. Blocks.
+  Status check_volume(const PodFacts& own) const {
+    const std::string dir = (std::filesystem::path(part_.data.dir) / "").lexically_normal();
+    const auto refused = [&dir](const std::string& why) {
+      return Error{
+          ErrorKind::Refused,
+          dir + " " + why +
+              ": set `data.dir` to the path of a claim or an emptyDir that only this part uses"};
+    };
+    std::string name, point;
+    for (const json& mount : api_field(own.spec, "/volumeMounts")) {
+      const std::string path =
+          (std::filesystem::path("/") / string_member(mount, "mountPath") / "").lexically_normal();
+      if (!dir.starts_with(path) || path.size() < point.size()) continue;
+      point = path;
+      name = string_member(mount, "name");
+    }
+    const Result<json> pods = api().get("/api/v1/namespaces/" + plan().name_space + "/pods");
+    if (!pods) return pods.error();
+    json volume;
+    std::map<json, std::string> claimants;  // other pods, by claim
+    for (const json& pod : api_field(*pods, "/items")) {
+      const PodFacts facts = pod_facts(pod, "");
+      const json& phase = api_field(pod, "/status/phase");
+      for (const json& one : api_field(pod, "/spec/volumes")) {
+        if (facts.uid == own.uid && string_member(one, "name") == name) volume = one;
+        if (facts.uid != own.uid && phase != "Succeeded" && phase != "Failed")
+          claimants[api_field(one, "/persistentVolumeClaim/claimName")] = facts.name;
+      }
+      if (facts.uid != own.uid) continue;
+      for (const char* list : {"/spec/containers", "/spec/initContainers"}) {
+        for (const json& other : api_field(pod, list)) {
+          const bool has_ended = list == std::string_view("/spec/initContainers") &&
+                                 string_member(other, "restartPolicy") != "Always";
+          if (has_ended || string_member(other, "name") == string_member(own.spec, "name"))
+            continue;
+          for (const json& mount : api_field(other, "/volumeMounts")) {
+            if (string_member(mount, "name") == name && api_field(mount, "/readOnly") != true)
+              return refused("is also written by container " + string_member(other, "name"));
+          }
+        }
+      }
+    }
+    if (volume.contains("emptyDir") || volume.contains("ephemeral")) return {};
+    const json& claim = api_field(volume, "/persistentVolumeClaim/claimName");
+    if (claim.is_null()) return refused("is not on a volume of the pod's own");
+    if (claimants.contains(claim)) return refused("is shared with pod " + claimants.at(claim));
+    return {};
   }
 
   Status start_watch() const {

@@ -35,6 +35,8 @@ bool is_at_or_below(const std::string& path, const std::string& folder) {
 
 // The mount that holds `dir`.
 Result<VolumeMount> volume_mount_of(const std::string& dir, pid_t pid) {
+  if (dir.find_first_of(" \t\n\\") != std::string::npos)  // the table escapes these
+    return Error{ErrorKind::Refused, "it has white space or a backslash"};
   std::ifstream table(proc_folder(pid) / "mountinfo");
   VolumeMount out;
   bool is_writable = false;

@@ -153,6 +153,9 @@ power::PowerLoss PartDisk::lose_power() {
 
 Result<DataExtent> PartDisk::replace_data(RecoverHow how) {
   if (remote_ != nullptr) {
+    const experiment::PartNeeds& needs = part_.plan().needs;
+    if (how == RecoverHow::Wiped ? !needs.wipe : !needs.rollback)
+      return Error{ErrorKind::Refused, part_.plan().name + " has no disposable data directory"};
     const Status opened = opened_.value_or(Error{ErrorKind::Refused, "it was not kept down"});
     if (!opened) return opened.error();
     return on_volumes(recover_name(how));

@@ -112,6 +112,7 @@ class ContainerService final : public agent::Service {
     if (operation == "is_down")
       return reply(json{{"down", kept_down_.contains(id) && kept_down_.at(id)->holds()}});
     if (operation == "let_restart") {
+      for (const auto& [part, volumes] : volumes_) volumes.finish();
       kept_down_.erase(id);
       return reply(json::object());
     }
