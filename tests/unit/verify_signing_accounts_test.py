@@ -17,6 +17,7 @@ from verify_bundle_test import Forger, verified
 from verify_signing_test import Judged, killed, rejoin_probe, threshold_probe
 
 ERROR_500 = {"status": 500, "told": "unknown"}
+MET_REQUEST, NOT_REFUSED = "fault-met-request", "last-slot-not-refused"
 
 
 def spread(run):
@@ -189,21 +190,106 @@ class SlotControls(Accounts):
         return run, ask_ahead(run, 3000)
 
     def kept(self, run):
+        """Its state, the reason of the waiver, or None if no fault could have lost the slots."""
         self.passes(run, "one-signature-per-slot")
-        return self.state("slots-kept-across-faults")
+        state = self.state("slots-kept-across-faults")
+        if state != "waived":
+            return state
+        (claim,) = (one for one in self.verdict["claims"] if one["id"] == "slots-kept-across-faults")
+        (reason,) = (code for code in (MET_REQUEST, NOT_REFUSED) if code in str(claim))
+        return reason
 
     def test_each_new_slot_must_wait_for_a_refusal_of_the_last_one(self):
         run, conflicts = self.pair()
         self.assertEqual(self.kept(run), "shown")
         conflicts[0]["result"] = "error"
-        self.assertEqual(self.kept(run), "waived")
+        self.assertEqual(self.kept(run), NOT_REFUSED)
         conflicts[0].update(result="refused", at=3005, end=3010)  # a standby refuses everything
-        self.assertEqual(self.kept(run), "waived")
+        self.assertEqual(self.kept(run), NOT_REFUSED)
 
     def test_a_fault_that_meets_a_request_shows_nothing(self):
         run, _ = self.pair()
-        run.ask(2995, key={"slot": 2995})
-        self.assertEqual(self.kept(run), "waived")
+        crossing = run.ask(2995, key={"slot": 2995})
+        self.assertEqual(self.kept(run), MET_REQUEST)
+        crossing["result"] = "not-sent"
+        run.ask(3060, digest=crossing["digest"])
+        refuse(run, 3061, 2800)["end"] = 3062
+        self.assertEqual(self.kept(run), "shown")
+
+    def test_a_request_that_timed_out_before_the_fault_may_still_arrive(self):
+        run, _ = self.pair()
+        lost = run.ask(2900, key={"slot": 2900}, result="error")
+        run.ask(3060, digest=lost["digest"])
+        refuse(run, 3061, 2800)["end"] = 3062
+        self.assertEqual(self.kept(run), "shown")
+        lost["result"] = {"status": 504, "told": "unknown"}
+        self.assertEqual(self.kept(run), MET_REQUEST)
+
+    def test_a_restarted_signer_must_refuse_the_last_slot_before_it_signs(self):
+        run, _ = restarted_signer()
+        (first,) = ask_ahead(run, 3600, 4000)
+        self.assertEqual(self.kept(run), "shown")
+        self.assertEqual(self.state("slots-kept-by-every-member"), "shown")
+        first["end"] = 4650
+        self.assertEqual(self.kept(run), NOT_REFUSED)
+        self.assertIsNone(self.state("slots-kept-by-every-member"))
+        first.update(end=3802, key={"slot": 7, "purpose": "conflict"})
+        self.assertEqual(self.kept(run), NOT_REFUSED)
+
+    def test_each_restart_needs_its_own_refusal(self):
+        run, _ = restarted_signer()
+        run.faults.append(fault("m1", 7000))
+        run.between(7000, 7600, result="error")
+        ask_ahead(run, 3600, 4000)
+        self.assertEqual(self.kept(run), NOT_REFUSED)
+        ask_ahead(run, 7600, 8000)
+        self.assertEqual(self.kept(run), "shown")
+
+    def test_faults_that_overlap_restart_a_quorum_together(self):
+        for at_ms, together in ((3000, True), (3200, True), (3700, False)):
+            run = behind_gateway(fault("m2", 3000), fault("m3", at_ms), members=3, threshold=2)
+            self.assertEqual(self.kept(run), NOT_REFUSED if together else None)
+            ask_ahead(run, 3000)
+            self.assertEqual(self.kept(run), "shown" if together else None)
+            self.assertEqual(self.state("slots-kept-by-every-member"), "waived")
+
+    def test_each_url_must_refuse_after_the_restart_of_all_members(self):
+        run = behind_gateway(fault("m1 m2 m3", 3000), members=3, threshold=2)
+        run.ports = [FIRST_PORT, FIRST_PORT + 1]
+        ask_ahead(run, 3000, 4100)
+        self.assertEqual(self.kept(run), "shown")
+        self.assertEqual(self.state("slots-kept-by-every-member"), "shown")
+        run.between(5000, 5100, endpoint=1)
+        self.assertEqual(self.kept(run), NOT_REFUSED)
+        ask_ahead(run, 5000, 5100)
+        self.assertEqual(self.kept(run), "shown")
+
+    def test_a_standby_must_refuse_the_last_slot_at_its_own_url(self):
+        run = failover(conflicting_slots=True)
+        first = ask_ahead(run, 3000)[0]
+        refuse(run, 9000, 8)["endpoint"] = 1
+        self.assertEqual(self.kept(run), "shown")
+        first["endpoint"] = 0
+        self.assertEqual(self.kept(run), NOT_REFUSED)
+
+    def test_a_member_may_take_the_lead_back_long_after_the_fault(self):
+        run, conflicts = self.pair()
+        conflicts[12]["result"] = "error"
+        self.assertEqual(self.kept(run), NOT_REFUSED)
+
+    def test_two_quorums_that_share_no_member_are_a_leader_and_a_standby(self):
+        for members, expected in ((3, None), (4, NOT_REFUSED)):
+            run = behind_gateway(fault("m1", 3000), members=members, threshold=2)
+            self.assertEqual(self.kept(run), expected)
+
+    def test_a_fault_at_a_point_shows_nothing(self):
+        point = "m1.fsync.before"
+        run = behind_gateway(verify_signing_test.Points.kill_at(
+            point, {"part": "m1"}, sender="m1", sender_relation="victim").faults[0])
+        run.part_records = [{"record": "call", "part": "m1", "t_us": 2_999_000, "fault_id": 1,
+                             "sequence": 4, "point": point}]
+        ask_ahead(run, 3000)
+        self.assertEqual(self.kept(run), MET_REQUEST)
 
 
 class Recovery(Accounts):
