@@ -195,7 +195,8 @@ class SlotControls(Accounts):
         state = self.state("slots-kept-across-faults")
         if state != "waived":
             return state
-        (claim,) = (one for one in self.verdict["claims"] if one["id"] == "slots-kept-across-faults")
+        (claim,) = (one for one in self.verdict["claims"]
+                    if one["id"] == "slots-kept-across-faults")
         (reason,) = (code for code in (MET_REQUEST, NOT_REFUSED) if code in str(claim))
         return reason
 
