@@ -43,7 +43,6 @@ class ProjectConnection final : public PlaceConnection {
   [[nodiscard]] const EngineApi& engine() const { return project_->engine(); }
   [[nodiscard]] agent::Link* link() const { return link_.get(); }
   [[nodiscard]] std::vector<ProjectContainer*> containers_of(const ServicePlan& service);
-  [[nodiscard]] const std::list<ProjectContainer>& containers() const { return containers_; }
   [[nodiscard]] const std::shared_ptr<const KnownNames>& names() const { return names_; }
   // An operation of container_supervisor.h. The first blocks; the second reports a failure as
   // trouble.

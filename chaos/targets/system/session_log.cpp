@@ -120,7 +120,8 @@ class SessionLog::Linker {
     return !others_went_on;
   }
 
-  static std::map<std::string, record::SessionLine> lines_of(const Messages& messages) {
+  [[nodiscard]] std::map<std::string, record::SessionLine> lines_of(
+      const Messages& messages) const {
     std::map<std::string, record::SessionLine> out;
     for (auto next = messages.begin(); next != messages.end();) {
       const Message& message = **next++;
@@ -134,7 +135,9 @@ class SessionLog::Linker {
         const bool is_sender = member == sender_of(message);
         line.sent = line.sent || (is_sender && !message.held);
         line.held = line.held || (!is_sender && message.held);
-        if (is_sender && !message.nonce.empty() && is_used(message, {next, messages.end()}) &&
+        // The nonce of a batch may be that of any of its sessions.
+        if (is_sender && !message.nonce.empty() && sessions_of(message).size() == 1 &&
+            is_used(message, {next, messages.end()}) &&
             std::ranges::count(line.nonces, message.nonce) == 0)
           line.nonces.push_back(message.nonce);
       }

@@ -22,7 +22,7 @@ inline constexpr char kRejoinProbe[] = "member-rejoins";
 [[nodiscard]] experiment::ProbeKind rejoin_probe_kind();
 
 // Unless the file says otherwise, each member is the survivor in turn, first with dead peers and
-// then with silent ones. The load and the later faults make room for that.
+// then with silent ones. The load is made longer for that.
 void complete_threshold_probes(const experiment::Experiment& written, json& extension);
 
 // Of `each_member`: the victims of each turn, and how long a turn lasts by default.

@@ -105,6 +105,14 @@ std::vector<std::int64_t> returns_of_members(const SigningHistory& history) {
   return out;
 }
 
+std::set<std::string> members_in_sessions(const SigningHistory& history) {
+  std::set<std::string> out;
+  for (const Session& session : history.sessions) {
+    for (const SessionMember& one : session.members) out.insert(one.member);
+  }
+  return out;
+}
+
 class ThresholdCheck {
  public:
   ThresholdCheck(SigningJudgement& judged, judge::Findings& findings)
@@ -160,10 +168,15 @@ class ThresholdCheck {
              reached_signer(judged_, one, time.to);
     };
     if (std::ranges::none_of(history_.sent_in(time), is_fresh_and_sent)) return;
+    const Reach once_waited = reach_of_sessions(time);
+    const ToolTime& tool = judged_.tool_time;
     for (const Session& session : history_.sessions) {
       for (const SessionMember& member : session.members) {
         if (!is_left_alone(shortage, session, member)) continue;
-        const Reach reach = reach_in_session({std::max(member.first_us, time.from), time.to}, time);
+        const judge::Interval waited{std::max(member.first_us, time.from), time.to};
+        const std::int64_t waited_us = tool.counted_us(waited) - tool.doubtful_us(waited);
+        const Reach reach =
+            waited_us > history_.outage_limit_us() ? once_waited : Reach::StillWaiting;
         Reach& known = reaches_[time.from];
         known = std::max(known, reach);
         if (reach != Reach::Evidence) continue;
@@ -198,11 +211,7 @@ class ThresholdCheck {
            time.contains(member.last_us, member.last_us);
   }
 
-  [[nodiscard]] Reach reach_in_session(const judge::Interval& waited,
-                                       const judge::Interval& shortage) const {
-    const ToolTime& tool = judged_.tool_time;
-    if (tool.counted_us(waited) - tool.doubtful_us(waited) <= history_.outage_limit_us())
-      return Reach::StillWaiting;
+  [[nodiscard]] Reach reach_of_sessions(const judge::Interval& shortage) const {
     // An earlier digest may have been signed by a fallback, in a session that never showed it.
     const auto is_unexplained = [&](const Digest* digest) {
       return digest->signed_by && shortage.contains(digest->until_us, digest->until_us) &&
@@ -250,7 +259,7 @@ class ThresholdCheck {
     const judge::Interval waited{request.invoked_us,
                                  std::min(request.answered_us, shortage.until_us)};
     const bool has_ended = request.answered_us < shortage.until_us;
-    const bool names_member = has_ended && has_member_error(request);
+    const bool names_member = has_ended && has_member_error(shortage, request);
     // A member that is busy with earlier requests has made no attempt at this one.
     const bool was_busy = request.status == kTooManyRequests;
     const bool declined = names_member || (has_ended && !was_busy && is_own_answer(request));
@@ -269,11 +278,13 @@ class ThresholdCheck {
     return has_controls(shortage, request.coordinator.str()) ? Reach::Evidence : Reach::NoControl;
   }
 
-  [[nodiscard]] bool has_member_error(const SignRequest& request) const {
+  // A gateway may have the same words, so the sessions decide for the members that have any.
+  [[nodiscard]] bool has_member_error(const Shortage& shortage, const SignRequest& request) const {
     const std::string& text = history_.plan().member_error;
-    // A gateway may have the same words, so the sessions decide where there are any.
-    return !text.empty() && history_.sessions.empty() &&
-           request.problem.str().find(text) != std::string::npos;
+    return !text.empty() && request.problem.str().find(text) != std::string::npos &&
+           !std::ranges::all_of(shortage.running, [this](const std::string& one) {
+             return in_sessions_.contains(one);
+           });
   }
 
   // A member that has just returned may still refuse everything.
@@ -341,6 +352,7 @@ class ThresholdCheck {
   const std::int64_t first_fault_us_ = first_fault_us(history_);
   const std::map<std::string, MemberNames> direct_ = direct_endpoints(judged_);
   const std::vector<std::int64_t> returns_us_ = returns_of_members(history_);
+  const std::set<std::string> in_sessions_ = members_in_sessions(history_);
   std::vector<std::int64_t> evidence_us_, idle_us_;
   std::map<std::int64_t, Reach> reaches_;  // the furthest, by the start of a stretch
   std::set<std::string> with_dead_peers_, with_silent_peers_;  // the members that declined
