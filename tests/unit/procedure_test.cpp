@@ -191,6 +191,16 @@ TEST_CASE("a file with a resharing gets one probe that needs each member") {
   CHECK(experiment::completed(parsed(file_with("", kReshare)))->faults.size() == 1);
 }
 
+TEST_CASE("a rule keeps its line when an earlier probe becomes two rules") {
+  const experiment::Experiment written = parsed(file_with(
+      "", "\n      {probe: threshold-enforced},\n      {target: {part: a}, do: upgrade}"));
+  const auto file = experiment::completed(written);
+  REQUIRE(file.ok());
+  REQUIRE(file->faults.size() == 3);
+  CHECK(file->faults.at(1).line == written.faults.at(0).line);
+  CHECK(file->faults.at(2).line == written.faults.at(0).line + 1);
+}
+
 TEST_CASE("a procedure that removes a member is not explored on several copies") {
   const experiment::Experiment file = parsed(file_with(", removes: [d]", kReshare));
   const experiment::ExploreScope scope = experiment::explore_scope(file).value();
