@@ -140,18 +140,59 @@ class ComposeProject(unittest.TestCase):
         self.assertIn("compose.yaml: larger than 8 MiB", self.call(64, "run", "stack.yaml").stderr)
         self.assertFalse((self.folder / "started").exists())
 
-    def test_under_governance_nothing_starts_without_an_approval(self):
+    def govern(self):
         people = {"ada": "operator", "bob": "approver", "carol": "approver"}
         for name in people:
             self.call(0, "key", "new", "--key", f"{name}.pem")
         self.call(0, "govern", "init", "rules", "--key", "ada.pem",
                   *(f"--person={name}:{role}:{name}.pem" for name, role in people.items()))
+        return "--govern", "rules", "--key", "ada.pem"
+
+    def test_a_stack_is_planned_from_its_files_and_starts_after_the_approvals(self):
+        governed = self.govern()
+        request = {"url": "http://localhost:8080/", "body": ["{id}", "{address}", "{amount_btc}"]}
+        fault = {"target": {"part": "api"}, "signal": "SIGKILL", "trigger": {"at_ms": 15000}}
+        own = {"payment": {"request": request}, "faults": [fault], "taps": {}}
+        model = {"x-roulette": own, "services": {
+            "api": {"image": "api", "deploy": {"replicas": 2},
+                    "ports": [{"published": "8080", "target": 80}],
+                    "healthcheck": {"test": ["CMD", "true"]},
+                    "depends_on": {"migrate": {"condition": "service_completed_successfully"}}},
+            "migrate": {"image": "api"}, "keys": {"image": "api", "restart": "no"},
+            "node": {"image": "node", "command": ["bitcoind", "-regtest"]}}}
+        self.call(0, "govern", "plan", "compose.yaml", *governed, model=model)
+        planned = next(self.folder.glob("rules/plans/*.yaml")).read_text()
+        for found in ("http://api:80/", "http://node:18443", "replicas", "health_check"):
+            self.assertIn(found, planned)
+        for job in ("migrate", "keys"):
+            self.assertNotIn(job, planned)
+
+        def run_says(words):
+            said = self.call(2, "run", "compose.yaml", *governed, model=model).stderr
+            self.assertIn(words, " ".join(said.split()))
+
+        run_says("has 0 of 2 approvals")
+        for name in ("bob", "carol"):
+            self.call(0, "govern", "approve", "2", "--govern", "rules", "--key", f"{name}.pem")
+        file = self.folder / "compose.yaml"
+        approved = file.read_text()
+        file.write_text(approved + "# changed\n")
+        run_says("any change needs a new plan")
+        file.write_text(approved)
+        fault["signal"] = "SIGTERM"
+        run_says("any change needs a new plan")
+        fault["signal"] = "SIGKILL"
+        self.assertFalse((self.folder / "started").exists())
+        run_says("no such image")
+        self.assertTrue((self.folder / "started").exists())
+
+    def test_under_governance_nothing_starts_without_an_approval(self):
+        governed = self.govern()
         payment = {"request": {"url": "http://db:80/",
                                "body": ["{id}", "{address}", "{amount_btc}"]}}
         (self.folder / "whole.yaml").write_text(json.dumps({
             "compose": {"file": "compose.yaml"}, "parts": {"db": {"service": "db"}},
             "chain": {"rpc": "http://db:1", "cookie": "(found)"}, "payment": payment}))
-        governed = ("--govern", "rules", "--key", "ada.pem")
         for file in ("compose.yaml", "whole.yaml"):
             for command in (["run"], ["explore"], ["run", "--dry-run"], ["explore", "--dry-run"]):
                 self.call(2, *command, file, *governed)

@@ -17,6 +17,7 @@
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/short_form.h"
+#include "chaos/experiment/stack_declaration.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/witness_kind.h"
@@ -154,11 +155,9 @@ Result<bool> is_governed(const StackFile& file, const experiment::Stack& stack,
   if (!folder) return false;
   if (const auto lever = evidence::govern::lever_says(*folder))
     return Error{ErrorKind::Preflight, "the lever is engaged: " + *lever};
-  if (!stack.is_started_by_tool()) return true;
-  return Error{ErrorKind::Preflight,
-               "under " + *folder + ", only an approved run may start the stack, so it cannot be " +
-                   "described or checked before: submit a file that has `parts`, such as the " +
-                   "experiment.yaml of an earlier run (docs/guides/compose.md)"};
+  if (!options.dry_run || !stack.is_started_by_tool()) return true;
+  return Error{ErrorKind::Preflight, "under " + *folder + ", only an approved run may start the " +
+                                         "stack: check the file with `roulette govern plan`"};
 }
 
 // Why no operation may be sent to find the taps; empty if one may.
@@ -182,11 +181,14 @@ void add_taps(const std::vector<FoundTap>& taps, json& system) {
   }
 }
 
-Result<Experiment> described_experiment(const StackFile& file, experiment::Stack& stack,
-                                        const RunOptions& options) {
+Result<Experiment> described_experiment(const StackFile& file, const std::string& kind,
+                                        experiment::Stack& stack, const RunOptions& options) {
   const Result<bool> governed = is_governed(file, stack, options);
   if (!governed) return governed.error();
-  Result<json> system = described_system(stack, file.written());
+  Result<json> system = *governed && stack.is_started_by_tool()
+                            ? experiment::registry().at<experiment::StackDeclaration>(kind).system(
+                                  file.written(), witness_kind_of(file.written()))
+                            : described_system(stack, file.written());
   if (!system) return system.error();
   if (system->contains("taps")) return file.with(*system, false);
   const Result<Experiment> trial = file.with(*system, true);
@@ -202,7 +204,7 @@ Result<Experiment> described_experiment(const StackFile& file, experiment::Stack
     return found.error();
   system = described_system(stack, file.written());
   if (!found && system && system->at("parts").size() < parts_before)
-    return described_experiment(file, stack, options);
+    return described_experiment(file, kind, stack, options);
   if (!found) return found.error();
   if (!system) return system.error();
   json whole = *system;
@@ -262,7 +264,8 @@ Result<Experiment> load_with_stack(const std::string& path, const experiment::Va
     if (const Result<bool> governed = is_governed(file, *stack, options); !governed)
       return governed.error();
   }
-  Result<Experiment> out = describes ? described_experiment(file, *stack, options) : as_written();
+  Result<Experiment> out =
+      describes ? described_experiment(file, named->first, *stack, options) : as_written();
   if (out) out->stack = stack;
   return out;
 }

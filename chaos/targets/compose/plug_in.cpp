@@ -2,6 +2,7 @@
 #include "chaos/targets/compose/plug_in.h"
 
 #include "chaos/experiment/retest_keys.h"
+#include "chaos/experiment/stack_declaration.h"
 #include "chaos/targets/compose/compose_file.h"
 #include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/inside/project_guard.h"
@@ -39,6 +40,7 @@ void register_compose(experiment::Registry& registry) {
   registry.add(kComposeKey, PlaceRunner{project_connection});
   registry.add(kComposeKey,
                experiment::StackKind{compose_stack, experiment_in_compose_file, left_projects});
+  registry.add(kComposeKey, experiment::StackDeclaration{declared_system});
   registry.add(kServiceKey, service_kind());
   registry.add(kServiceKey, PartRunner{service_control});
   registry.add(kComposeAgentService, agent::ServiceKind{container_supervisor});

@@ -53,6 +53,77 @@ Status await_set_up_jobs(const EngineApi& engine, const OwnProject& project,
   return {};
 }
 
+// The containers that a private model would have once its set-up jobs have ended.
+Containers declared_containers(const json& model) {
+  Containers out;
+  for (const auto& [name, service] : model.at("services").items()) {
+    ContainerFacts one;
+    one.service = name;
+    one.aliases = {lower_case(name)};
+    for (const json& network : member_or_null(service, "networks")) {
+      for (const json& alias : member_or_null(network, "aliases"))
+        one.aliases.insert(lower_case(alias.text()));
+    }
+    one.has_own_network = service.value("network_mode", "none") == "none";
+    for (const auto& [other, need] : member_or_null(service, "depends_on").items()) {
+      if (member_or_null(need, "condition") == "service_completed_successfully")
+        one.awaits.insert(other);
+    }
+    const json& check = member_or_null(service, "healthcheck");
+    if (member_or_null(check, "test").size() > 1 && member_or_null(check, "disable") != true)
+      one.health_check = check.at("test").get<std::vector<std::string>>();
+    one.status = is_set_up_job(model, one) ? "exited" : "running";
+    const std::uint32_t replicas =
+        service.value("scale", service.value("deploy", json::object()).value("replicas", 1U));
+    for (; one.number <= replicas; ++one.number) out.push_back(one);
+  }
+  return out;
+}
+
+// `all_parts`: `parts` with the user's.
+json found_keys(const json& parts, const json& all_parts, const std::string& socket,
+                const experiment::WitnessKind* witness, bool is_own) {
+  json found{{"parts", parts}, {kComposeKey, {{"engine", socket}}}};
+  // Each of them knows the names of the whole project.
+  for (const auto& [part, keys] : all_parts.items()) {
+    if (keys.contains(kServiceKey)) found.emplace("via", json::array({part}));
+  }
+  if (witness == nullptr) return found;
+  found[witness->key] = is_own ? json::parse(witness->keys_in_own_stack) : json::object();
+  found[witness->key]["cookie"] = kFoundCookie;
+  return found;
+}
+
+void add_node(const ContainerFacts& node, std::uint64_t port, const json& all_parts,
+              const experiment::WitnessKind& witness, json& found) {
+  const auto part = server_of(node, static_cast<std::uint16_t>(port), all_parts);
+  const std::string address = part ? part->to : node.service + ":" + std::to_string(port);
+  found[witness.key]["rpc"] = "http://" + address;
+  if (part) found["parts"][part->name]["ready"]["tcp"] = address;
+}
+
+std::string node_remedy(const experiment::WitnessKind& witness) {
+  return "`" + witness.key + ": {rpc: \"http://SERVICE:" + std::to_string(witness.usual_port) +
+         "\"}`";
+}
+
+Status add_declared_node(const json& model, const Containers& containers, const json& all_parts,
+                         const experiment::WitnessKind& witness, json& found) {
+  std::size_t count = 0;
+  for (const ContainerFacts& one : containers) {
+    const json& service = model.at("services").at(one.service);
+    experiment::DeclaredContainer declared{string_member(service, "image"), "", {}};
+    for (const char* key : {"entrypoint", "command"}) {
+      for (const json& word : member_or_null(service, key)) declared.words += word.text() + " ";
+    }
+    const std::uint64_t port = one.runs() ? witness.port_in(declared) : 0;
+    if (port != 0 && ++count == 1) add_node(one, port, all_parts, witness, found);
+  }
+  if (count == 1) return {};
+  return Error{ErrorKind::Preflight, "the Compose files do not show which service is the " +
+                                         witness.noun + ": name it with " + node_remedy(witness)};
+}
+
 struct FoundNode {
   const ContainerFacts* container = nullptr;
   json facts;  // see `find_node`
@@ -76,8 +147,7 @@ Result<std::vector<FoundNode>> nodes_in(agent::Link& link, const EngineApi& engi
 Result<FoundNode> only_node(agent::Link& link, const EngineApi& engine,
                             const Containers& containers, const experiment::WitnessKind& witness) {
   const std::int64_t until_us = runtime::monotonic_us() + kNodeSearchLimit.us;
-  const std::string remedy =
-      "`" + witness.key + ": {rpc: \"http://SERVICE:" + std::to_string(witness.usual_port) + "\"}`";
+  const std::string remedy = node_remedy(witness);
   while (true) {
     const Result<std::vector<FoundNode>> nodes = nodes_in(link, engine, containers);
     if (!nodes) return nodes.error();
@@ -107,6 +177,31 @@ std::shared_ptr<Project> Project::of(const ComposePlan& plan, experiment::StackU
 
 std::shared_ptr<experiment::Stack> compose_stack(const json& value, experiment::StackUse use) {
   return Project::of(read_compose(value), use);
+}
+
+Result<json> declared_system(const json& written, const experiment::WitnessKind* witness) try {
+  const ComposePlan plan = read_compose(written.at(kComposeKey));
+  const Result<std::string> socket = engine_of(plan);
+  const Result<ComposeProgram> program = socket ? ComposeProgram::find(*socket) : socket.error();
+  if (!program) return program.error();
+  const Result<json> resolved = program->model("roulette", plan.files, plan.profiles);
+  const Result<json> model = resolved ? private_model(*resolved, "roulette", plan) : resolved;
+  if (!model) return model;
+  const Containers containers = declared_containers(*model);
+  const json inner = with_service_addresses(written, published_in(*resolved));
+  const Result<json> parts = parts_of_containers(containers, plan, inner);
+  if (!parts) return parts;
+  json all_parts = *parts;
+  all_parts.update(inner.value("parts", json::object()), true);
+  json found = found_keys(*parts, all_parts, *socket, witness, true);
+  if (witness != nullptr && !member_or_null(inner, witness->key).contains("rpc")) {
+    const Status node = add_declared_node(*resolved, containers, all_parts, *witness, found);
+    if (!node) return node.error();
+  }
+  found.update(inner, true);
+  return found;
+} catch (const json::exception& error) {
+  return unreadable_model(error);
 }
 
 std::string Project::name() const {
@@ -189,11 +284,7 @@ Result<json> Project::describe(const json& written, const experiment::WitnessKin
   if (!parts) return parts;
   parts_ = *parts;
   parts_.update(inner.value("parts", json::object()), true);
-  json found{{"parts", *parts}, {kComposeKey, {{"engine", engine_.socket()}}}};
-  // Each of them knows the names of the whole project.
-  for (const auto& [part, keys] : parts_.items()) {
-    if (keys.contains(kServiceKey)) found.emplace("via", json::array({part}));
-  }
+  json found = found_keys(*parts, parts_, engine_.socket(), witness, plan_.is_own());
   if (witness == nullptr) return found;
   if (const Status node = describe_node(inner, *witness, found); !node) return node.error();
   return found;
@@ -201,8 +292,6 @@ Result<json> Project::describe(const json& written, const experiment::WitnessKin
 
 Status Project::describe_node(const json& written, const experiment::WitnessKind& witness,
                               json& found) const {
-  found[witness.key] = plan_.is_own() ? json::parse(witness.keys_in_own_stack) : json::object();
-  found[witness.key]["cookie"] = kFoundCookie;
   if (member_or_null(written, witness.key).contains("rpc")) return {};
   runtime::EventLoop loop;
   const auto link = open_agent(loop, engine_, agent_container_for(plan_.agent_image, described_));
@@ -217,12 +306,7 @@ Status Project::describe_node(const json& written, const experiment::WitnessKind
     return Error{ErrorKind::Preflight, node_name + " is not on " + witness.test_network +
                                            ": only a " + witness.test_network +
                                            " node is ever used"};
-  const auto port = static_cast<std::uint16_t>(unsigned_member(node->facts, "port"));
-  const std::optional<experiment::StackServer> part = server_of(*node->container, port, parts_);
-  const std::string address =
-      part ? part->to : node->container->service + ":" + std::to_string(port);
-  found[witness.key]["rpc"] = "http://" + address;
-  if (part) found["parts"][part->name]["ready"]["tcp"] = address;
+  add_node(*node->container, unsigned_member(node->facts, "port"), parts_, witness, found);
   return {};
 }
 

@@ -58,6 +58,10 @@ class Project final : public experiment::Stack {
   json parts_;            // likewise, with the user's
 };
 
+// See StackDeclaration.
+[[nodiscard]] Result<json> declared_system(const json& written,
+                                           const experiment::WitnessKind* witness);
+
 // See StackKind::make.
 [[nodiscard]] std::shared_ptr<experiment::Stack> compose_stack(const json& value,
                                                                experiment::StackUse use);
