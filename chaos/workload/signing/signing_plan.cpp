@@ -123,7 +123,13 @@ json endpoint_members(const experiment::SystemPlan& plan) {
 json tap_members(const experiment::SystemPlan& plan) {
   json out = json::object();
   for (const experiment::TapPlan& tap : plan.taps) {
-    if (experiment::is_quorum_member(plan, tap.beside))
+    // The terms of stored runs name no member for a tap whose `from` the file wrote.
+    const experiment::TapEnds ends = signing_plan(plan).member_taps.contains(tap.name)
+                                         ? experiment::members_at(plan, tap)
+                                         : experiment::TapEnds{};
+    if (!ends.client.empty() || !ends.server.empty())
+      out[tap.name] = ends.client.empty() ? ends.server : ends.client;
+    else if (experiment::is_quorum_member(plan, tap.beside))
       out[tap.name] = tap.beside;
     else if (const experiment::PartPlan* member = member_at(plan, "http://" + tap.to))
       out[tap.name] = member->name;
@@ -173,6 +179,11 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
   out.quorum = experiment::read_quorum(object.at("quorum"));
   out.quorum.outage_ms = out.objectives.outage_ms;
+  const json taps = system.value("taps", json::object());
+  for (const auto& [name, tap] : taps.items()) {
+    if (tap.at("to") != "members" && !tap.value("each_member", false)) continue;
+    for (const std::string& member : out.quorum.parts) out.member_taps.insert(name + "-" + member);
+  }
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
   experiment::read_key(objectives, "success_percent", out.objectives.success_percent);
   experiment::read_key(object, "member_error", out.member_error);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,7 @@ struct SigningPlan final : experiment::SystemWorkload {
   std::optional<MessagePlan> real_messages;  // nothing: the signer signs the test digests
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated
   QuorumPlan quorum;
+  std::set<std::string> member_taps;  // those that `each_member` and `to: members` make
   SigningObjectives objectives;
   std::optional<NeededForm> form;
   std::string member_error;  // a text that only a running member puts into an error; may be empty
