@@ -4,6 +4,7 @@
 #include <map>
 
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/victim_capabilities.h"
 
@@ -41,7 +42,7 @@ Obstacle pod_obstacle(targets::Victims& victims, const experiment::FaultInstance
 
 Obstacle FaultAim::aim(Instance& instance, const std::optional<targets::Victim>& by) const {
   if (instance.late_target.empty()) return check_victims(instance, by);
-  const Result<targets::Victim> found = find_target(instance);
+  const Result<targets::Victim> found = find_target(instance, by);
   if (!found) return found.error().message;
   const experiment::FaultRule* rule = faults_.rule_of(instance);
   if (rule != nullptr && !rule->target.parts.empty() &&
@@ -68,7 +69,11 @@ Obstacle FaultAim::check_victims(Instance& instance,
   return obstacle;
 }
 
-Result<targets::Victim> FaultAim::find_target(const Instance& instance) const {
+Result<targets::Victim> FaultAim::find_target(const Instance& instance,
+                                              const std::optional<targets::Victim>& by) const {
+  for (const auto& one : experiment::member_points(faults_.experiment, instance.plan.rule)) {
+    if (by && by->name == one.tap) return targets::Victim{one.member, one.member};
+  }
   const std::string& late = instance.late_target;
   if (late != experiment::kLeader && late != experiment::kFollower) return party_to_message(late);
   auto* finder = faults_.victims.as<targets::FindsLeader>();

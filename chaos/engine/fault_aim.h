@@ -21,7 +21,8 @@ class FaultAim {
                                        const std::optional<targets::Victim>& by) const;
 
  private:
-  [[nodiscard]] Result<targets::Victim> find_target(const Instance& instance) const;
+  [[nodiscard]] Result<targets::Victim> find_target(const Instance& instance,
+                                                    const std::optional<targets::Victim>& by) const;
   [[nodiscard]] Result<targets::Victim> party_to_message(const std::string& which) const;
   [[nodiscard]] bool within_member_limit(const Instance& instance) const;
   [[nodiscard]] bool within_budget(const Instance& instance,

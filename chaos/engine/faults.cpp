@@ -9,6 +9,7 @@
 #include "chaos/engine/fault_aim.h"
 #include "chaos/engine/fault_turn.h"
 #include "chaos/experiment/fault_rules.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/tap_plan.h"
@@ -298,14 +299,22 @@ struct FaultEngine::State : FaultInstances {
     instance.deferrals = instance.unknown_senders = 0;
   }
 
-  void arm(Instance& instance, std::uint64_t passes) {
+  // `only_tap`: the taps of the other members are still armed, and keep their counts.
+  void arm(Instance& instance, std::uint64_t passes, const std::string& only_tap = "") {
     instance.let_pass = instance.let_pass.value_or(0);
     const experiment::FaultInstance& plan = instance.plan;
     const std::string& victim =
         instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
-    points.arm(*plan.trigger_process,
-               {plan.id, plan.point, passes, victim, plan.fault->watches_writes,
-                own_since_us(instance), plan.fault->tap_errors});
+    const auto arm_at = [&](const targets::Victim& by, const std::string& point,
+                            const std::string& whom) {
+      points.arm(by, {plan.id, point, passes, whom, plan.fault->watches_writes,
+                      own_since_us(instance), plan.fault->tap_errors});
+    };
+    const auto members = experiment::member_points(experiment, plan.rule);
+    if (members.empty()) arm_at(*plan.trigger_process, plan.point, victim);
+    for (const auto& [member, tap, point] : members) {
+      if (only_tap.empty() || only_tap == tap) arm_at({tap, tap}, point, member);
+    }
   }
 
   // In a sequence, the operations from before a fault's turn are those of other cells.
@@ -343,20 +352,22 @@ struct FaultEngine::State : FaultInstances {
     if (!instance->awaited.empty()) {
       pass_anchor(*instance, hit);
     } else if (lacks_first_fault(*instance)) {
-      await_next_pass(*instance);  // the sequence states the reason
+      await_next_pass(*instance, by);  // the sequence states the reason
     } else if (const Obstacle obstacle = hit_obstacle(*instance, by, hit)) {
       instance->why_not = instance->refusal = *obstacle;
-      await_next_pass(*instance);
+      await_next_pass(*instance, by);
     } else {
+      const bool at_any_member = instance->plan.trigger_process->name == experiment::kAnyMember;
+      if (at_any_member) points.disarm(by, hit.arm_id);  // at the taps of the other members
       if (!must_spare_victim(*instance)) return inject_at(*instance, by, hit);
       take_back(*instance);
     }
     points.release(by, hit);
   }
 
-  void await_next_pass(Instance& instance) {
+  void await_next_pass(Instance& instance, const targets::Victim& by) {
     instance.decline();
-    if (++instance.deferrals < kMaxDeferrals) arm(instance, 1);
+    if (++instance.deferrals < kMaxDeferrals) arm(instance, 1, by.name);
   }
 
   // The anchor is still held, so nothing that follows from it can pass the point uncounted.
@@ -427,6 +438,10 @@ struct FaultEngine::State : FaultInstances {
 
   void inject_at(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
     instance.hit = hit;
+    if (instance.plan.trigger_process->name == experiment::kAnyMember) {
+      instance.plan.trigger_process = by;
+      instance.plan.point = hit.point;
+    }
     note(instance, by, "hit");
     const fault::FaultEffect effect = instance.plan.fault->effect;
     if (effect == fault::FaultEffect::Message) points.take(by, hit);

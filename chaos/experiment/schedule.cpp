@@ -6,6 +6,7 @@
 
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/prng.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
@@ -42,7 +43,7 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   cast.rests_after_repeats = true;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
-  for (const char* name : {kSender, kReceiver, kLeader, kFollower})
+  for (const char* name : {kSender, kReceiver, kLeader, kFollower, kAnyMember})
     cast.groups[name] = {{name, name}};
   for (const FaultRule& rule : faults) {
     if (const std::string& own = rule.target.workload; !own.empty())

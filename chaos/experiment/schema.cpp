@@ -254,7 +254,7 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
   }
   if (pointer.ends_with("/trigger")) {
     return {pointer,
-            "a trigger is exactly one of: point (with occurrence), at_ms, every_ms (with "
+            "a trigger is exactly one of: point or round (with occurrence), at_ms, every_ms (with "
             "jitter_ms), roulette"};
   }
   if (description.find("'type' constraint") != std::string::npos && !wanted.empty())

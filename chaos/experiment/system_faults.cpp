@@ -5,6 +5,7 @@
 
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
@@ -26,8 +27,12 @@ Found turn_keys_defect(const json& object, bool in_sequence) {
   if (!in_sequence && !object.contains("trigger")) return PlanDefect{"", "missing key 'trigger'"};
   if (!in_sequence && object.contains("during_recovery"))
     return PlanDefect{"/during_recovery", "it applies only in a file with `sequence`"};
-  if (in_sequence && object.contains("trigger") && !object.at("trigger").contains("point") &&
-      !object.at("trigger").contains("round"))
+  if (!object.contains("trigger")) return std::nullopt;
+  const json& trigger = object.at("trigger");
+  if (trigger.contains("point") || trigger.contains("round")) return std::nullopt;
+  if (trigger.contains("occurrence"))
+    return PlanDefect{"/trigger/occurrence", "it needs `point` or `round`: add one, or remove it"};
+  if (in_sequence)
     return PlanDefect{"/trigger",
                       "in a `sequence`, a fault is injected in its turn: remove this trigger, or "
                       "name a `point`"};
@@ -74,52 +79,15 @@ Found fault_target_defect(const json& target, const SystemPlan& system) {
                     "write {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, " + target_words()};
 }
 
-// Empty if the target is not one member of the quorum.
-std::string member_of_round(const json& target, const SystemPlan& system) {
-  const QuorumPlan* quorum = system.workload->quorum_plan();
-  if (quorum == nullptr || quorum->parts.empty()) return "";
-  if (target == "member") return quorum->parts.front();
-  const std::string part = target.is_object() ? target.value("part", "") : "";
-  return is_quorum_member(system, part) ? part : "";
-}
-
-// A member gets a round as a request if it is called, and as an answer from a broker. Empty if the
-// member has no such tap, or several.
-std::string point_of_round(const json& trigger, const std::string& member,
-                           const SystemPlan& system) {
-  const auto round = trigger.at("round").get<std::string>();
-  Names inward, outward;
-  for (const TapPlan& tap : system.taps) {
-    const TapEnds ends = members_at(system, tap);
-    if (ends.server == member && ends.client.empty()) inward.push_back(tap.name);
-    if (ends.client == member && ends.server.empty()) outward.push_back(tap.name);
-  }
-  const bool is_subject =
-      round.find('/') == std::string::npos && round.find('.') != std::string::npos;
-  const bool is_called = !inward.empty() && (!is_subject || outward.empty());
-  const Names& taps = is_called ? inward : outward;
-  if (taps.size() != 1) return "";
-  const bool is_answer = is_called == trigger.value("answered", false);
-  return taps.front() + "." + round + (is_answer ? ".answer.before" : ".request.before");
-}
-
-Found round_defect(const json& object, const SystemPlan& system) {
-  if (!object.value("trigger", json::object()).contains("round")) return std::nullopt;
-  const std::string member = member_of_round(object.value("target", json()), system);
-  if (member.empty())
-    return PlanDefect{"/trigger/round",
-                      "it needs a member of the quorum: write `target: member` or {part: NAME}"};
-  if (!point_of_round(object.at("trigger"), member, system).empty()) return std::nullopt;
-  return PlanDefect{"/trigger/round", member +
-                                          " has no tap of its own, or several: add one with `to: "
-                                          "members` or `each_member`, or write a `point`"};
+bool names_round(const json& object) {
+  return object.value("trigger", json::object()).contains("round");
 }
 
 }  // namespace
 
 Found fault_keys_defect(const json& object, const SystemPlan& system, bool in_sequence) {
   if (Found defect = turn_keys_defect(object, in_sequence)) return defect;
-  if (Found defect = round_defect(object, system)) return defect;
+  if (Found defect = names_round(object) ? round_defect(object, system) : Found{}) return defect;
   if (object.contains("probe")) return probe_keys_defect(object, system);
   for (const char* key : {"member", "each_member", "hold_ms"}) {
     if (object.contains(key))
@@ -153,10 +121,8 @@ void read_system_target(const json& object, const SystemPlan& system, FaultRule&
                            : names_part        ? ""
                                                : target.part;
   if (is_found_late("(" + word + ")")) target.part = "(" + word + ")";
-  if (const json trigger = object.value("trigger", json::object()); trigger.contains("round")) {
-    target.part = member_of_round(written, system);
-    std::get<PointTrigger>(rule.trigger).point = point_of_round(trigger, target.part, system);
-    rule.other_instance = true;  // the tap is the member's own, so the sender does not matter
+  if (names_round(object)) {
+    read_round(object, system, rule);
   } else if (written == "member") {
     target.parts = system.workload->quorum_plan()->parts;
     target.mode = TargetMode::One;

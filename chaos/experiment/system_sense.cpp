@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/section_kind.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
@@ -314,7 +315,8 @@ Found crash_defect(const Experiment& e, std::size_t index) {
   return std::nullopt;
 }
 
-Found fault_defect(const FaultRule& rule, const Experiment& e) {
+Found fault_defect(const Experiment& e, std::size_t index) {
+  const FaultRule& rule = e.faults[index];
   const SystemPlan& system = *e.system;
   if (Found defect = target_defect(rule, system)) return defect;
   if (Found defect = trigger_defect(rule, system)) return defect;
@@ -329,7 +331,12 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (trigger == nullptr) return std::nullopt;
   if (Found defect = trigger->after.empty() ? Found{} : anchor_defect(trigger->after, system))
     return PlanDefect{"/trigger/after", defect->what};
-  if (Found defect = point_defect(trigger->point, system)) return defect;
+  const std::vector<MemberPoint> members = member_points(e, index);
+  for (const MemberPoint& one : members) {
+    if (Found defect = point_defect(one.point, system)) return defect;
+  }
+  if (Found defect = members.empty() ? point_defect(trigger->point, system) : Found{})
+    return defect;
   return own_message_defect(*trigger, system);
 }
 
@@ -342,7 +349,7 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
   if (!experiment.faults.empty() && experiment.faults.front().during_recovery)
     return PlanDefect{"/faults/0/during_recovery", "there is no fault before this one"};
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
-    Found defect = fault_defect(experiment.faults[i], experiment);
+    Found defect = fault_defect(experiment, i);
     if (!defect) defect = crash_defect(experiment, i);
     if (defect) return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
   }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/judge/fault_claims.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/involved_parts.h"
@@ -324,7 +325,12 @@ std::vector<Finding> point_doubts(const RunRecords& records) {
     const auto point = experiment::parse_tap_point(fault.point);
     if (fault.fired || is_waived(records, fault) || !point || !reported.insert(fault.point).second)
       continue;
-    const auto found = observed.find(fault.point);
+    auto found = observed.find(fault.point);
+    for (const auto& one : experiment::member_points(records.experiment, fault.rule)) {
+      const auto own = observed.find(one.point);
+      if (own != observed.end() && (found == observed.end() || own->second > found->second))
+        found = own;
+    }
     if (found == observed.end()) {
       const std::vector<std::string> names = points_to_name(observed, point->tap);
       out.push_back(Finding("point-never-occurred", {{"point", fault.point}, {"observed", names}}));

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/checker.h"
@@ -29,6 +30,18 @@ std::optional<Finding> unlike(const FaultRecord& fault, const experiment::FaultI
   if (fault.recover != recover) return Finding("drawn-other-recovery", {{"recover", recover}});
   if (fault.over_budget == drawn.over_budget) return std::nullopt;
   return Finding("drawn-other-budget");
+}
+
+// A fault at the round of any member must have been hit at its victim's own tap.
+experiment::FaultInstance at_tap_of_victim(experiment::FaultInstance drawn,
+                                           const FaultRecord& fault,
+                                           const experiment::Experiment& file) {
+  for (const auto& [member, tap, point] : experiment::member_points(file, drawn.rule)) {
+    if (!fault.has_hit || member != fault.victim) continue;
+    drawn.point = point;
+    drawn.trigger_process = targets::Victim{tap, tap};
+  }
+  return drawn;
 }
 
 }  // namespace
@@ -63,7 +76,8 @@ void check_schedule(const RunRecords& records, Assessment& out) {
     else if (!recorded.emplace(found->first).second)
       defect = Finding("recorded-twice");
     else
-      defect = unlike(fault, *found->second.instance, *found->second.victim);
+      defect = unlike(fault, at_tap_of_victim(*found->second.instance, fault, records.experiment),
+                      *found->second.victim);
     if (defect) {
       Finding unscheduled = about(fault, "fault-not-scheduled").because(*defect);
       unscheduled.records["at"] = records.ref(fault.at);

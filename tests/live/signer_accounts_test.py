@@ -157,6 +157,20 @@ class Threshold(unittest.TestCase):
         correct.expect("pass")
 
 
+class Rounds(unittest.TestCase):
+    def test_any_member(self):
+        """The gateway asks m3, and m2 while m3 is dead. It never asks m1."""
+        signer = Signer(self, "any", "none", "none", "none").behind_gateway(3, 2)
+        signer.more = {"taps": {"calls": {"to": "members"}}}
+        trigger = {"round": "POST /sign", "occurrence": 2}
+        signer.run([{"target": "member", "trigger": trigger, "signal": "SIGKILL"}], 6)
+        signer.expect("pass")
+        record = next((signer.folder / "runs").rglob("faults.ndjson"))
+        _, fault = map(json.loads, record.read_text().splitlines())
+        self.assertEqual((fault["victim"], fault["point"], fault["proven"]),
+                         ("m3", "calls-m3.POST /sign.request.before", True))
+
+
 class Service(unittest.TestCase):
     def test_recovery(self):
         probe = {"probe": "member-rejoins", "member": "m1", "trigger": {"at_ms": 3000}}

@@ -43,6 +43,8 @@ tool_test(NAME "a group whose third member holds the whole key fails, and its tw
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Threshold.test_third_member)
 tool_test(NAME "a member that signs alone after a timeout never passes, and its twin does"
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Threshold.test_timeout)
+tool_test(NAME "a fault at a round hits the member that the gateway chooses"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Rounds.test_any_member)
 tool_test(NAME "a signer that fails requests after its restart does not pass"
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Service.test_recovery)
 tool_test(NAME "a high s and a wrong recovery id fail where the chain needs their form"

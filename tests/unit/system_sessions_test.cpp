@@ -6,7 +6,9 @@
 
 #include "chaos/base/text/message_ids.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/round_points.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/tap/session_watch.h"
@@ -33,8 +35,17 @@ signing:
   request: {url: "http://127.0.0.1:7000/sign", body: {digest: "{digest_hex}"}}
 )";
 
-experiment::Experiment group_with(const std::string& more) {
-  const auto read = experiment::parse_experiment_input(kGroupFile + more, "group.yaml");
+constexpr char kBrokerTaps[] = R"({bus: {to: "127.0.0.1:4222", each_member: true}})";
+
+Result<experiment::Experiment> read_group(const std::string& more, const std::string& taps) {
+  const std::string usual = "{to: {to: members}}";
+  std::string text = kGroupFile + more;
+  if (!taps.empty()) text.replace(text.find(usual), usual.size(), taps);
+  return experiment::parse_experiment_input(text, "group.yaml");
+}
+
+experiment::Experiment group_with(const std::string& more, const std::string& taps = "") {
+  const auto read = read_group(more, taps);
   INFO((read ? "" : read.error().message));
   REQUIRE(read);
   return *read;
@@ -180,4 +191,38 @@ TEST_CASE("a threshold probe tries each member with dead and with silent peers b
         "SIGKILL b,c; SIGKILL c,a; SIGKILL a,b; SIGSTOP b,c; SIGSTOP c,a; SIGSTOP a,b");
   CHECK(experiment::parse_experiment_input(strong.text, "again.yaml")->text == strong.text);
   CHECK(turns(group_with(probe + ", each_member: false, signal: SIGSTOP}]")) == "SIGSTOP b,c");
+}
+
+TEST_CASE("a fault at a round of any member waits at the tap of each") {
+  const auto kill = [](const std::string& trigger) {
+    return "faults: [{target: member, signal: SIGKILL, trigger: {" + trigger + "}}]";
+  };
+  const auto points = [](const experiment::Experiment& file) {
+    return joined(experiment::member_points(file, 0), ", ",
+                  [](const auto& one) { return one.member + " at " + one.point; });
+  };
+  const experiment::Experiment called = group_with(kill("round: commit, occurrence: 3"));
+  CHECK(points(called) ==
+        "a at to-a.commit.request.before, b at to-b.commit.request.before, "
+        "c at to-c.commit.request.before");
+  const experiment::FaultInstance drawn = experiment::draw_schedule(called).instances.at(0);
+  CHECK(experiment::is_found_late(drawn.victims.at(0).name));
+  CHECK(drawn.occurrence == 3);
+  CHECK(points(group_with(kill("round: sign.commit"), kBrokerTaps))
+            .ends_with("c at bus-c.sign.commit.answer.before"));
+
+  const auto untapped = read_group(kill("round: commit"), R"({first: {to: "127.0.0.1:7001"}})");
+  REQUIRE_FALSE(untapped);
+  CHECK_THAT(untapped.error().message, Catch::Contains("b has no tap of its own"));
+}
+
+TEST_CASE("the cut of a tap that each_member made counts against that member") {
+  const auto members = [](const std::string& taps) {
+    experiment::SystemPlan system = *group_with("", taps).system;
+    system.cuts_taps = true;
+    return json::parse(experiment::terms_json(system)).at("tap_members").dump();
+  };
+  CHECK(members(kBrokerTaps) == R"({"bus-a":"a","bus-b":"b","bus-c":"c"})");
+  // Stored runs have these terms.
+  CHECK(members(R"({bus-a: {to: "127.0.0.1:4222", from: [a]}})") == "{}");
 }

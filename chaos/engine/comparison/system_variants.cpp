@@ -96,11 +96,11 @@ class SystemDeriver {
       if (target.is_object() && drawn_from.target.tap.empty() &&
           !experiment::is_found_late(drawn_from.target.part))
         rule["target"] = target_for(fault, file);
-      if (fault.trigger_process) {
+      if (!fault.trigger_process) {
+        rule["trigger"] = {{"at_ms", fault.at_ms.value_or(0)}};
+      } else if (!rule.at("trigger").contains("round")) {
         const std::string& by = fault.trigger_process->name;  // a tap, or a part's system call
         rule["trigger"]["point"] = counterpart(by, file) + fault.point.substr(by.size());
-      } else {
-        rule["trigger"] = {{"at_ms", fault.at_ms.value_or(0)}};
       }
       out.push_back(std::move(rule));
     }

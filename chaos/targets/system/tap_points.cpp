@@ -217,11 +217,12 @@ void TapPoints::send(std::int64_t number) {
                            static_cast<std::int64_t>(armed.arm.passes), armed.arm.own_since_us);
 }
 
-void TapPoints::disarm(const Victim& by, std::uint32_t arm_id) {
+// A fault can be armed at several taps.
+void TapPoints::disarm(const Victim& /*by*/, std::uint32_t arm_id) {
   std::erase_if(armed_, [&](const auto& one) {
     if (one.second.arm.id != arm_id) return false;
     end_hold(one.first);
-    taps_.at(by.name)->release(one.first);
+    taps_.at(one.second.tap)->release(one.first);
     return true;
   });
 }
