@@ -117,7 +117,7 @@ std::map<std::string, std::string> members_of_taps(experiment::SystemPlan system
       .get<std::map<std::string, std::string>>();
 }
 
-explore::Quorum quorum_of(const experiment::SystemPlan& system) {
+explore::Quorum explored_quorum(const experiment::SystemPlan& system) {
   const experiment::QuorumPlan& quorum = signing_plan(system).quorum;
   const auto probe = [quorum](const PlanContext& context,
                               const std::string& member) -> std::optional<CellRule> {
@@ -140,7 +140,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   out.points_to_wrong_answers = true;
   out.watch_s = kUsualWatchS;
   explore::note_called_part(*explored.system, plan.client, out);
-  out.quorum = quorum_of(*explored.system);
+  out.quorum = explored_quorum(*explored.system);
   out.effect_words = "broadcast a payment or to make a signature";
   out.not_planned = [quorum = plan.quorum](const PlanContext& context) {
     return probes_not_planned(quorum, context);
