@@ -389,10 +389,13 @@ void Run::tick() {
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault
   // Probes are completed, because only the load can give them a result. Each waits for restarts.
   const auto probes = static_cast<std::int64_t>(faults_->begun_probes());
+  has_probed_ = has_probed_ || probes > 0;
   const Duration overtime =
       probes > 0 ? subject_->return_limit() * probes : seconds(waits ? settings_.overtime_s : 0);
   const Duration length = seconds(e_.workload.duration_s) + overtime;
-  if (stopped_ || load_time(now) >= length) return folder_->loop().stop();
+  // A probe's length is not known before, so it may leave no time to watch its recovery.
+  const bool watches = has_probed_ && probes == 0 && workload_->needs_more_load();
+  if (stopped_ || (load_time(now) >= length && !watches)) return folder_->loop().stop();
   tick_->arm(now + kTick);
 }
 

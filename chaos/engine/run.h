@@ -180,6 +180,7 @@ class Run {
   std::vector<std::string> alarms_;  // raised while the disk had room
   std::string journal_;              // the text of journal.json, if the run has one
   Instant began_{}, faults_pending_at_{};
+  bool has_probed_ = false;
   std::int64_t started_s_ = std::time(nullptr);
   bool was_started_ = false;  // the subject, perhaps in vain
   bool began_load_ = false, disturbed_ = false, load_over_ = false;

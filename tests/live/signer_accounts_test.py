@@ -117,9 +117,12 @@ class Slots(unittest.TestCase):
         self.takeover("long-lease", 17000, "standby-without-slots")
 
     def test_procedure(self):
+        """A single signer, whose slot is erased when the procedure has run for a while."""
         signer = self.pair("none")
-        signer.more = {"procedures": {"erase": {
-            "command": ["rm", str(signer.folder / "shared-slot")]}}}
+        signer.signing["quorum"] = {"parts": ["m2"], "threshold": 1}
+        del signer.parts["m1"]
+        signer.more = {"procedures": {"erase": {"command": [
+            "sh", "-c", 'sleep .5; rm "$0"; sleep .5', str(signer.folder / "shared-slot")]}}}
         erase = {"target": {"procedure": "erase"}, "do": "procedure", "trigger": {"at_ms": 2100}}
         signer.run([erase], 5).expect("fail", "slot-signed-twice")
 

@@ -183,10 +183,10 @@ void SessionLog::note_outcome(const std::string& key, const std::vector<std::str
 void SessionLog::note_message(const record::TapMessage& message) {
   if (!follows(message.tap)) return;
   if (messages_.size() >= kMostSessionMessages) return note_missed_messages({message.at_us});
-  std::vector<std::string> names = split_at(message.method, ',');
+  std::vector<std::string> names = split_at(message.method, ',');  // the most specific is last
   std::erase(names, experiment::kSessionPoint);
   messages_.push_back(
-      {&ends_.at(message.tap), names.empty() ? "" : names.front(), message.nonce, message.ids,
+      {&ends_.at(message.tap), names.empty() ? "" : names.back(), message.nonce, message.ids,
        message.at_us, message.answer, message.fate == "held",
        in_flight_.size() == 1 ? std::optional(in_flight_.begin()->first) : std::nullopt});
 }

@@ -237,7 +237,7 @@ bool SigningWorkload::delays_fault() {
 void SigningWorkload::note_fault() {
   if (series_) series_->note_fault();
   if (conflicts_) conflicts_->note_fault();
-  if (conflicts_ && has_separate_quorums()) conflicts_->keep_asking();
+  if (conflicts_ && (has_separate_quorums() || setup_.has_procedures)) conflicts_->keep_asking();
   is_restarting_ = false;
   note_change();
 }

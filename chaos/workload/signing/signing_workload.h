@@ -40,6 +40,7 @@ struct SigningWorkloadSetup {
   bool tracks_successes = false;  // for outcomes(), which a sequence and a probe need
   std::string run_dir = {};
   Duration longest_start = {};  // of a part, if the file sets one
+  bool has_procedures = false;  // they change the signer at moments that the run does not see
 };
 
 class SigningWorkload : public Workload, private Client {

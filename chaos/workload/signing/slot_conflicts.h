@@ -42,7 +42,7 @@ class SlotConflicts {
   // A fault is due. Stops the load, and is true while requests are in flight, for a bounded time.
   [[nodiscard]] bool awaits_gap();
   [[nodiscard]] bool keeps_gap() const { return gap_ && loop_.now() < gap_->until; }
-  // The lead may change at any time from now on, so no signature ends the asking.
+  // The lead or its slots may change at any time from now on, so no signature ends the asking.
   void keep_asking() { keeps_asking_ = true; }
   // Remembers the slots that a crash at this moment is most likely to lose.
   void note_fault();

@@ -151,7 +151,9 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context) {
               std::ranges::any_of(experiment.faults,
                                   [](const auto& rule) { return !rule.probe.empty(); }),
           context.run_dir,
-          seconds(experiment::longest_start_s(experiment.system->parts))};
+          seconds(experiment::longest_start_s(experiment.system->parts)),
+          std::ranges::any_of(experiment.faults,
+                              [](const auto& rule) { return rule.fault->name == "procedure"; })};
 }
 
 }  // namespace

@@ -40,6 +40,6 @@ signing:
     body: {digest: "{digest_hex}"}
     signature: /signature
   objectives: {outage_ms: 2000}
-workload: {rate_per_s: 1, duration_s: 180, undisturbed_s: 2}
+workload: {rate_per_s: 1, duration_s: 10, undisturbed_s: 2}
 faults:
   - {probe: threshold-enforced, trigger: {at_ms: 3000}}

@@ -33,7 +33,8 @@ Error not_kept_down(const std::string& why) {
 }  // namespace
 
 Result<std::unique_ptr<HeldMonitor>> HeldMonitor::hold(const HeldProcess& first) {
-  const pid_t parent = first.facts().parent;
+  // When `first` was found, its parent may still have been the runtime that created it.
+  const pid_t parent = proc_stat(first.facts().pid).value_or(ProcStat{}).parent;
   Result<HeldProcess> monitor = HeldProcess::hold_unread(parent);
   const bool is_monitor = is_container_monitor(parent);
   const std::optional<ProcStat> now = proc_stat(first.facts().pid);

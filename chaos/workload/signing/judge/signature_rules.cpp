@@ -219,12 +219,12 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
   if (!signatures_show_nonces(plan)) {
     findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}},
-                           "system.signing.driver");
-    return judged.waive("member-nonces-unique", "system.signing.driver",
+                           "system.signing.quorum.nonce_field");
+    return judged.waive("member-nonces-unique", "system.signing.quorum.nonce_field",
                         judge::Finding("member-nonces-unseen"));
   }
   if (plan.protocol == "threshold-ecdsa")
-    judged.waive("member-nonces-unique", "system.signing.driver",
+    judged.waive("member-nonces-unique", "system.signing.quorum.nonce_field",
                  judge::Finding("member-nonces-unseen"));
 }
 

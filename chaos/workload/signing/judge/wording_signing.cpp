@@ -369,13 +369,10 @@ std::span<const judge::Wording> signing_wording() {
        "Make the probe last longer than the signer's slowest timeout or fallback."},
       {"threshold-members-untested", "not shown to refuse below the threshold: {members}",
        "Remove `each_member` and `target` from the probe, and give each member a tap or list its "
-       "own "
-       "address under `urls`."},
-      {"threshold-peers-never-dead",
-       "not shown to refuse when their peers are dead: {members}. That needs a probe with `signal: "
-       "SIGKILL`, and members that the run starts itself",
-       "Add `probe: threshold-enforced` with `signal: SIGKILL`, and let the run start the "
-       "members."},
+       "own address under `urls`."},
+      {"threshold-peers-never-dead", "not shown to refuse when their peers are dead: {members}",
+       "Add `probe: threshold-enforced` with `signal: SIGKILL`. The members must be commands, "
+       "Compose services or pods."},
       {"threshold-peers-never-silent",
        "not shown to refuse when their peers are silent and time out: {members}. That needs a "
        "probe with `signal: SIGSTOP`",
