@@ -4,12 +4,14 @@ without it, a SoftHSM signer beside it, @frostr/bifrost, and the FROST group ove
 Invariant: only the ports differ from the shipped files.
 """
 import json
+import os
 import re
 import shutil
 import subprocess
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from ports import free_ports
 from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, run_folder
@@ -178,9 +180,9 @@ class NatsFrost(unittest.TestCase):
     """One run at a time, because five members that start together need the processor."""
 
     def run_it(self, name, flaw):
-        return Copy(self, f"nats-frost-{name}-{flaw}").run(
-            f"nats-frost/{name}.yaml", "--var", "flaw=" + flaw,
-            "--var", f"nats_server={ROOT}/build/nats/usr/sbin/nats-server", timeout=300 * PATIENCE)
+        with mock.patch.dict(os.environ, PATH=f"{ROOT}/build/nats/usr/sbin:{os.environ['PATH']}"):
+            return Copy(self, f"nats-frost-{name}-{flaw}").run(
+                f"nats-frost/{name}.yaml", "--var", "flaw=" + flaw, timeout=300 * PATIENCE)
 
     def test_correct(self):
         run = self.run_it("experiment", "none").expect()

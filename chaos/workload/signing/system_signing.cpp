@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/fault/fault_kind.h"
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/system/leader.h"
 #include "chaos/targets/system/system_subject.h"

@@ -1,13 +1,13 @@
-# Needs nats-server. Run it in a copy of this folder, after `npm install --ignore-scripts`.
+# Needs nats-server on the PATH. Run it in a copy of this folder, after `npm install --ignore-scripts`.
 #   roulette run experiment.yaml                                  passes
 #   roulette run experiment.yaml --var flaw=never-chosen-again    fails member-rejoins or quorum-continuity
 #   roulette run experiment.yaml --var flaw=whole-key             fails threshold-enforced
 title: A 3-of-5 FROST group over NATS signs with any three members, and never with two
 tags: [signing, nats]
-configuration: {flaw: none, nats_server: nats-server}
+configuration: {flaw: none}
 parts:
   broker:
-    command: ["${nats_server}", --addr, 127.0.0.1, --port, "28306", --http_port, "28307"]
+    command: [nats-server, --addr, 127.0.0.1, --port, "28306", --http_port, "28307"]
     ready: {http: "http://127.0.0.1:28307/healthz"}
   member-1:
     command: [node, member.mjs, "1", "28301", "28306", runs/member-1, "${flaw}"]

@@ -1,12 +1,12 @@
-# Needs nats-server. Run it in a copy of this folder, after `npm install --ignore-scripts`.
+# Needs nats-server on the PATH. Run it in a copy of this folder, after `npm install --ignore-scripts`.
 #   roulette run restore.yaml                              passes
 #   roulette run restore.yaml --var flaw=nonces-on-disk    fails nonce-unique
 title: A FROST member is restored from a backup and must sign again, with new nonces
 tags: [signing, nats]
-configuration: {flaw: none, nats_server: nats-server}
+configuration: {flaw: none}
 parts:
   broker:
-    command: ["${nats_server}", --addr, 127.0.0.1, --port, "28306", --http_port, "28307"]
+    command: [nats-server, --addr, 127.0.0.1, --port, "28306", --http_port, "28307"]
     ready: {http: "http://127.0.0.1:28307/healthz"}
   member-1:
     command: [node, member.mjs, "1", "28301", "28306", runs/member-1, "${flaw}"]
