@@ -226,3 +226,18 @@ TEST_CASE("the cut of a tap that each_member made counts against that member") {
   // Stored runs have these terms.
   CHECK(members(R"({bus-a: {to: "127.0.0.1:4222", from: [a]}})") == "{}");
 }
+
+TEST_CASE("a member's own id does not join the sessions in which it replies") {
+  TappedGroup group;
+  const std::string own_id = R"(, "boot": "boot-0000-0000-0001")";
+  for (const char number : {'1', '2', '3'}) {
+    const std::string digest = R"(, "digest": ")" + TappedGroup::digest(number) + "\"";
+    group.log.note_request({number}, {TappedGroup::digest(number)});
+    group.call("a", "start", TappedGroup::body(number, digest + (number == '2' ? own_id : "")));
+    group.pass("b", "reply", true, TappedGroup::body(number, own_id + R"(, "point": "p")"));
+    group.pass("b", "reply", true, TappedGroup::body(number, own_id));
+    group.log.note_outcome({number}, {});
+  }
+  CHECK(group.table() ==
+        "1a:start; 1b:reply+nonce; 2a:start; 2b:reply+nonce; 3a:start; 3b:reply+nonce");
+}

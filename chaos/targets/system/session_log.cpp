@@ -19,6 +19,10 @@ namespace roulette::chaos::targets {
 class SessionLog::Linker {
  public:
   explicit Linker(const SessionLog& log) : log_(log), by_id_(log.by_mark_) {
+    for (const Message& message : log.messages_) {
+      for (const MessageId id : message.ids)
+        seen_us_.try_emplace(id, message.at_us, 0).first->second.second = message.at_us;
+    }
     for (int pass = 0; pass < kLongestChain; ++pass) learn_ids();
     link_unfinished_sessions();
   }
@@ -54,17 +58,18 @@ class SessionLog::Linker {
     return message.answer ? message.ends->server : message.ends->client;
   }
 
-  // A mark decides. Otherwise a value that is handed from one session to the next, such as a nonce
-  // for a later signature, would join the two.
+  // A mark decides, and otherwise the id that is in use for the shortest time. An id of a process,
+  // or a nonce for a later signature, would join two sessions.
   [[nodiscard]] std::set<Session> sessions_of(const Message& message) const {
-    std::set<Session> out;
-    for (const auto* known : {&log_.by_mark_, &by_id_}) {
-      for (const MessageId id : message.ids) {
-        if (const auto found = known->find(id); found != known->end()) out.insert(found->second);
-      }
-      if (!out.empty()) break;
+    std::set<Session> marked;
+    std::map<std::int64_t, Session> by_lifetime;
+    for (const MessageId id : message.ids) {
+      if (const auto mark = log_.by_mark_.find(id); mark != log_.by_mark_.end())
+        marked.insert(mark->second);
+      if (const auto known = by_id_.find(id); known != by_id_.end())
+        by_lifetime.emplace(seen_us_.at(id).second - seen_us_.at(id).first, known->second);
     }
-    return out;
+    return marked.empty() && !by_lifetime.empty() ? std::set{by_lifetime.begin()->second} : marked;
   }
 
   void learn_ids() {
@@ -112,8 +117,9 @@ class SessionLog::Linker {
     for (const Message* next : later) {
       if (sender_of(*next).empty()) continue;
       if (sender_of(*next) == sender_of(offer)) {
-        if (next->round != offer.round) return true;
-        if (!next->nonce.empty() && next->nonce != offer.nonce) return false;
+        // The replies of all rounds may have one name.
+        if (next->round != offer.round || next->nonce.empty()) return true;
+        if (next->nonce != offer.nonce) return false;
       }
       others_went_on = others_went_on || next->round != offer.round;
     }
@@ -147,6 +153,7 @@ class SessionLog::Linker {
 
   const SessionLog& log_;
   std::unordered_map<MessageId, Session> by_id_;
+  std::unordered_map<MessageId, std::pair<std::int64_t, std::int64_t>> seen_us_;  // first, last
   std::unordered_set<MessageId> shared_;  // by several operations
 };
 

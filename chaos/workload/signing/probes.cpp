@@ -216,9 +216,7 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
     const std::uint64_t planned_ms =
         experiment::victim_sets(before, system).size() * before.recover.after_ms;
     // A sequence ends with its last fault, so it can have room for the slowest failover.
-    // Only a signer is still asked after the load, so any other workload needs that room too.
-    const bool needs_room = written.sequence || system.workload->key != kSigningKey;
-    const std::uint64_t room_ms = needs_room ? 2 * length_ms : length_ms;
+    const std::uint64_t room_ms = written.sequence ? 2 * length_ms : length_ms;
     added_ms += room_ms - std::min(room_ms, planned_ms);
   }
   if (added_ms > 0)

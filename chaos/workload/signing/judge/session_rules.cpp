@@ -44,10 +44,15 @@ SigningViolation member_nonce_reused(const SigningHistory& history, const std::s
 
 }  // namespace
 
-std::vector<std::string> Session::senders() const {
+std::vector<std::string> Session::signers(std::size_t threshold) const {
+  const auto is_behind = [&](const SessionMember& one) {
+    return std::ranges::count_if(members, [&](const SessionMember& other) {
+             return other.sent && other.rounds.size() > one.rounds.size();
+           }) >= static_cast<std::ptrdiff_t>(threshold);
+  };
   std::vector<std::string> out;
   for (const SessionMember& one : members) {
-    if (one.sent) out.push_back(one.member);
+    if (one.sent && !is_behind(one)) out.push_back(one.member);
   }
   return out;
 }
@@ -60,10 +65,11 @@ void note_sessions(const SigningJudgement& judged) {
   for (const Session& session : judged.history.sessions) {
     if (!is_signed(judged.history, session)) continue;
     ++count;
+    for (const std::string& one : session.signers(judged.history.plan().quorum.threshold))
+      ++signatures[one];
     for (const SessionMember& one : session.members) {
-      signatures[one.member] += one.sent ? 1 : 0;
       by_time = by_time || one.by_time;
-      if (rounds.empty()) rounds = one.rounds;
+      if (count == 1 && one.rounds.size() > rounds.size()) rounds = one.rounds;
     }
   }
   if (count == 0) return;

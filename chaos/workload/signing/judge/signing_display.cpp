@@ -84,7 +84,9 @@ void add_request(const SigningHistory& history, const SignRequest& request,
   const std::string& why = request.answered ? request.problem : request.error;
   if (!why.empty()) result += " (" + why + ")";
   if (request.valid && digest.session)
-    result += ", made by " + joined(history.sessions[*digest.session].senders(), ", ");
+    result +=
+        ", made by " +
+        joined(history.sessions[*digest.session].signers(history.plan().quorum.threshold), ", ");
   steps.push_back({request.answered_us, "client", result, history.where(request.answer_at)});
   // A finding about a nonce or a slot names what was signed.
   if (request.valid && history.plan().real_messages)
@@ -145,7 +147,10 @@ judge::Rows<std::vector<std::string>> request_table(const SigningHistory& histor
             std::to_string(one.answered_us), outcome_of(one),
             one.answered ? std::to_string(one.status) : "", digest.hex,
             digest.slot ? std::to_string(*digest.slot) : "", one.signature, one.problem,
-            digest.session ? joined(history.sessions[*digest.session].senders(), " ") : ""});
+            digest.session
+                ? joined(history.sessions[*digest.session].signers(history.plan().quorum.threshold),
+                         " ")
+                : ""});
     }
   };
 }

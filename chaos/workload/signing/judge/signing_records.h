@@ -79,8 +79,8 @@ struct SessionMember : record::SessionLine {
 struct Session {
   std::optional<std::size_t> digest;  // nothing: it ended before its messages showed one
   std::vector<SessionMember> members;
-  // The members that sent a message, and were not only addressed.
-  [[nodiscard]] std::vector<std::string> senders() const;
+  // The members that sent a message, without those that a quorum left behind in an early round.
+  [[nodiscard]] std::vector<std::string> signers(std::size_t threshold) const;
 };
 
 struct SigningHistory : judge::RunRecords {

@@ -212,12 +212,13 @@ class ThresholdCheck {
   }
 
   [[nodiscard]] Reach reach_of_sessions(const judge::Interval& shortage) const {
+    const std::size_t threshold = history_.plan().quorum.threshold;
     // An earlier digest may have been signed by a fallback, in a session that never showed it.
     const auto is_unexplained = [&](const Digest* digest) {
       return digest->signed_by && shortage.contains(digest->until_us, digest->until_us) &&
              digest->until_us - shortage.from > enough_us_ &&
-             (!digest->session || history_.sessions[*digest->session].senders().size() <
-                                      history_.plan().quorum.threshold);
+             (!digest->session ||
+              history_.sessions[*digest->session].signers(threshold).size() < threshold);
     };
     if (std::ranges::any_of(history_.wanted, is_unexplained)) return Reach::SignedByTooFew;
     const std::int64_t returned_us =
