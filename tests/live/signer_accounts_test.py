@@ -138,6 +138,17 @@ class Threshold(unittest.TestCase):
         flawed.expect("inconclusive", "threshold-endpoint-unknown")
         self.assertEqual(correct.expect("pass")["threshold-enforced"], "shown")
 
+    def test_sessions(self):
+        """Behind a gateway, the plain probe tries every member."""
+        def run(flaw):
+            signer = Signer(self, flaw, "none", "none", flaw, objectives={"outage_ms": 2500})
+            signer.behind_gateway(1, 2, 3).more = {"taps": {"calls": {"to": "members"}}}
+            return signer.run([threshold_probe(signal="SIGKILL", hold_ms=4000)], 3)
+        flawed, correct = side_by_side(lambda: run("holds-key"), lambda: run("none"))
+        flawed.expect("fail", "signed-below-threshold")
+        self.assertEqual(correct.expect("pass")["member-rejoins"], "shown")
+        self.assertNotIn("threshold-members-untested", codes(correct.verdict["coverage"]["limits"]))
+
     def test_third_member(self):
         def run(flaw):
             signer = Signer(self, flaw, "none", "none", flaw)

@@ -39,6 +39,8 @@ tool_test(NAME "a procedure that erases the last slot is found"
   TIMEOUT 150 COMMAND signer_accounts_test.py Slots.test_procedure)
 tool_test(NAME "a gateway's 503 does not prove a threshold, and a member's own error does"
   TIMEOUT 150 COMMAND signer_accounts_test.py Threshold.test_gateway)
+tool_test(NAME "behind a gateway, sessions show each member's threshold, and a whole key fails"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Threshold.test_sessions)
 tool_test(NAME "a group whose third member holds the whole key fails, and its twin passes"
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Threshold.test_third_member)
 tool_test(NAME "a member that signs alone after a timeout never passes, and its twin does"

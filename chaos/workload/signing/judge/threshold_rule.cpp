@@ -28,6 +28,7 @@ enum class Reach : std::uint8_t {
   UnknownServer,
   SlowSigner,
   StillWaiting,
+  Stalled,
   SignedByTooFew,
   NoControl,
   Evidence
@@ -169,14 +170,11 @@ class ThresholdCheck {
     };
     if (std::ranges::none_of(history_.sent_in(time), is_fresh_and_sent)) return;
     const Reach once_waited = reach_of_sessions(time);
-    const ToolTime& tool = judged_.tool_time;
     for (const Session& session : history_.sessions) {
       for (const SessionMember& member : session.members) {
         if (!is_left_alone(shortage, session, member)) continue;
         const judge::Interval waited{std::max(member.first_us, time.from), time.to};
-        const std::int64_t waited_us = tool.counted_us(waited) - tool.doubtful_us(waited);
-        const Reach reach =
-            waited_us > history_.outage_limit_us() ? once_waited : Reach::StillWaiting;
+        const Reach reach = why_too_short(waited).value_or(once_waited);
         Reach& known = reaches_[time.from];
         known = std::max(known, reach);
         if (reach != Reach::Evidence) continue;
@@ -209,6 +207,14 @@ class ThresholdCheck {
   static bool is_within(const SessionMember& member, const judge::Interval& time) {
     return time.contains(member.first_us, member.first_us) ||
            time.contains(member.last_us, member.last_us);
+  }
+
+  // A member may sign alone only when it has given up on its peers.
+  [[nodiscard]] std::optional<Reach> why_too_short(const judge::Interval& waited) const {
+    const std::int64_t over_us = judged_.tool_time.counted_us(waited) - history_.outage_limit_us();
+    if (over_us <= 0) return Reach::StillWaiting;
+    if (over_us <= judged_.tool_time.doubtful_us(waited)) return Reach::Stalled;
+    return std::nullopt;
   }
 
   [[nodiscard]] Reach reach_of_sessions(const judge::Interval& shortage) const {
@@ -271,11 +277,7 @@ class ThresholdCheck {
       return is_slow ? Reach::SlowSigner : Reach::Nobody;
     }
     if (!names_member && !direct_.contains(request.coordinator.str())) return Reach::UnknownServer;
-    // A member may sign alone only when it has given up on its peers.
-    const ToolTime& tool = judged_.tool_time;
-    if (!declined &&
-        tool.counted_us(waited) - tool.doubtful_us(waited) <= history_.outage_limit_us())
-      return Reach::StillWaiting;
+    if (const std::optional<Reach> why = why_too_short(waited); why && !declined) return *why;
     return has_controls(shortage, request.coordinator.str()) ? Reach::Evidence : Reach::NoControl;
   }
 
@@ -312,6 +314,7 @@ class ThresholdCheck {
     }
     if (furthest == Reach::UnknownServer) return judge::Finding("threshold-endpoint-unknown");
     if (furthest == Reach::StillWaiting) return judge::Finding("member-still-waiting");
+    if (furthest == Reach::Stalled) return judge::Finding("probe-stalled");
     if (furthest == Reach::SlowSigner)
       return {"probe-shorter-than-signing", {{"needed_ms", enough_us_ / 1000}}};
     if (furthest == Reach::SignedByTooFew) return judge::Finding("signed-by-too-few");

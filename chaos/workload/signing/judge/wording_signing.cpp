@@ -226,6 +226,9 @@ std::span<const judge::Wording> signing_wording() {
        "its `ready`, to which you "
        "can add `tcp`. Or set `member_error` to a text that only a running member puts into its "
        "error."},
+      {"probe-stalled",
+       "the machine stalled, so the remaining member had too little time to give up on its peers",
+       "Repeat the run on an idle machine, or raise the probe's `hold_ms`."},
       {"member-still-waiting",
        "the remaining member was still waiting for its peers when the probe or the request ended, "
        "and might have signed alone after that",
