@@ -494,7 +494,9 @@ struct FaultEngine::State : FaultInstances {
       for (const auto& other : instance.injections) one->together.push_back(other.get());
     }
     TrackedInjection* last = nullptr;
-    if (const auto* rule = rule_of(instance); rule && experiment::goes_below_threshold(*rule)) {
+    if (const auto* rule = rule_of(instance);
+        rule && experiment::goes_below_threshold(*rule) &&
+        instance.injections.front()->targets.operations != nullptr) {
       last = instance.injections.front().get();
       instance.stages =
           std::make_unique<ProbeStages>(loop, *last, milliseconds(plan.recover.after_ms));

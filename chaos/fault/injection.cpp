@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "chaos/fault/fault_kind.h"
 #include "chaos/record/fault_line.h"
 #include "chaos/targets/victim_capabilities.h"
 
@@ -46,7 +47,9 @@ void Injection::take_records() {
 }
 
 void Injection::record_absence() {
-  if (!recover.keeps_down || !facts.reaped_us || facts.restarted_us) return;
+  if (kind->effect != FaultEffect::Kills || !recover.keeps_down || !facts.reaped_us ||
+      facts.restarted_us)
+    return;
   const Instant asked = now();
   if (victims.is_still_down(victim)) facts.seen.numbers[record::kSeenDownUntilUs] = asked.us;
 }

@@ -85,7 +85,7 @@ class Group(unittest.TestCase):
             {"target": {"part": "signer-1"}, "trigger": {"at_ms": 1500}, "do": "fill-disk",
              "for_ms": 500}], 5))
         self.assertEqual(done.returncode, 2, done.stderr)
-        self.assertRegex(done.stderr, "not on a writable volume|a file system of its own")
+        self.assertRegex(done.stderr, "a disk fault may not change|a file system of its own")
 
     def test_tool_dies(self):
         pause = {"target": "sender", "trigger": {"point": f"signer-1.send({self.ports[1]}).before"},

@@ -132,7 +132,8 @@ class Threshold(unittest.TestCase):
         """The first gateway asks only m3, which the probe kills."""
         def run(flaw, *members, **signing):
             signer = Signer(self, flaw, *[flaw] * 3, **signing).behind_gateway(*members)
-            return signer.run([threshold_probe(hold_ms=2500)], 6)
+            probe = threshold_probe(signal="SIGKILL", each_member=False, hold_ms=2500)
+            return signer.run([probe], 6)
         flawed, correct = side_by_side(lambda: run("holds-key", 3),
                                        lambda: run("none", 3, 2, 1, member_error=MEMBER_ERROR))
         flawed.expect("inconclusive", "threshold-endpoint-unknown")
@@ -143,7 +144,7 @@ class Threshold(unittest.TestCase):
         def run(flaw):
             signer = Signer(self, flaw, "none", "none", flaw, objectives={"outage_ms": 2500})
             signer.behind_gateway(1, 2, 3).more = {"taps": {"calls": {"to": "members"}}}
-            return signer.run([threshold_probe(signal="SIGKILL", hold_ms=4000)], 3)
+            return signer.run([threshold_probe(signal="SIGKILL", hold_ms=4000)], 6)
         flawed, correct = side_by_side(lambda: run("holds-key"), lambda: run("none"))
         flawed.expect("fail", "signed-below-threshold")
         self.assertEqual(correct.expect("pass")["member-rejoins"], "shown")

@@ -88,7 +88,8 @@ class Targets(unittest.TestCase):
         members = [self.start(name) for name in MEMBERS]
         self.write({name: {"pid_file": name + ".pid", "executable": sys.executable}
                     for name in MEMBERS}, self.ports.values(), 9,
-                   [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, "hold_ms": 7000}],
+                   [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, "hold_ms": 7000,
+                     "each_member": False}],
                    rate_per_s=4)  # the members must work off the hold's backlog within `outage_ms`
         for name in MEMBERS:  # these are still listening after the run
             del self.copy.ports["2810" + name[-1]]

@@ -226,9 +226,9 @@ TEST_CASE("a file is refused if it could reach another stack, or hit a container
     CHECK(refused_line_of("compose: {file: f, allow: [\"" + entry + "\"]}\n" + api) == 1);
   CHECK(refused_line_of("compose: {project: shop, share: [db]}\n" + api) == 1);
   CHECK(refused_line_of(own + "parts: {a: {service: api}, b: {service: api}}\n") == 2);
-  CHECK(refused_line_of(own + api +
-                        "taps: {a: {beside: api, to: \"x:1\"}, b: {beside: api, to: \"y:1\"}}\n") ==
-        3);
+  const std::string taps = own + api + "taps: {a: {beside: api, to: \"x:1\"}, b: {beside: api, ";
+  CHECK(refused_line_of(taps + "to: \"x:1\"}}\n") == 3);
+  CHECK(refused_line_of(taps + "to: \"y:1\"}}\n") == 0);
 }
 
 TEST_CASE("a Compose file is known by a key at its top level") {

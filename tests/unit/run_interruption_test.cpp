@@ -97,6 +97,7 @@ class OnePart final : public Subject,
                       public Victims,
                       public CutsPower,
                       public RemovesPods,
+                      public Starves,
                       public chaos::cluster::FailsTokens,
                       Points,
                       NetworkControl {
@@ -142,6 +143,16 @@ class OnePart final : public Subject,
   int cut_power(const Victim& victim) override { return signal(victim, SIGKILL); }
   int remove_pod(const Victim& victim, PodRemoval /*how*/) override {
     return signal(victim, SIGTERM);
+  }
+  Status slow_down(const Victim& /*victim*/, std::uint32_t /*percent*/) override { return {}; }
+  Result<Duration> end_slowing(const Victim& /*victim*/) override {
+    steps_.emplace_back("end slowing");
+    return Duration{};
+  }
+  Result<std::uint64_t> fill_disk(const Victim& /*victim*/) override { return std::uint64_t{1}; }
+  Status free_disk(const Victim& /*victim*/) override {
+    steps_.emplace_back("free disk");
+    return {};
   }
   int fail_token(const Victim& /*victim*/, const std::string& /*fault*/,
                  const std::string& /*control*/) override {
@@ -251,6 +262,8 @@ class InterruptedRun final : RunScript, RunWatcher {
 // What must be done to the system before its subject is finished.
 Steps undoing(const FaultKind& kind) {
   if (kind.effect == FaultEffect::Pauses) return {"resume"};
+  if (kind.slows_cpu) return {"end slowing"};
+  if (kind.fills_disk) return {"free disk"};
   if (kind.applies_to(FaultTarget::Token)) return {"restore token"};
   if (kind.effect == FaultEffect::Message && kind.tap_fate.empty()) return {"release"};
   return {};

@@ -285,8 +285,8 @@ TEST_CASE("an unknown protocol passes at once while a point waits, and is report
   Wire word(false), greeting(true);
   word.ask("hello");
   CHECK(word.at_server == "hello");
-  greeting.answer("INFO {}");
-  CHECK(greeting.at_client == "INFO {}");
+  greeting.answer("HELLO {}");
+  CHECK(greeting.at_client == "HELLO {}");
   greeting.ask("PING\r\n");
   CHECK(greeting.reported.size() == 1);
 }

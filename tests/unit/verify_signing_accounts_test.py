@@ -120,7 +120,7 @@ class Threshold(Accounts):
         run.signing["outage_ms"] = 1900
         self.passes(run, "threshold-enforced")
         run.stalls = [("loop", 6000, 6100)]
-        self.is_open(run, "member-still-waiting")
+        self.is_open(run, "probe-stalled")
 
     def test_a_probe_outlasts_two_signatures_of_a_slow_signer(self):
         for took_ms in (500, 1100):

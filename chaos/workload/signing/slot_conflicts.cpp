@@ -68,7 +68,7 @@ void SlotConflicts::ask_first(std::size_t endpoint, std::int64_t slot,
                               std::function<void(bool)> go) {
   in_flight_.insert(slot);
   Endpoint& one = endpoints_[endpoint];
-  if (passes_ || !has_refused_ || !digests_.highest_signed() ||
+  if (passes_ || (has_erred_ && !has_refused_) || !digests_.highest_signed() ||
       (!one.suspect_since && !keeps_asking_))
     return go(true);
   one.waiting.push_back(std::move(go));
@@ -121,6 +121,7 @@ void SlotConflicts::send(std::size_t endpoint, std::int64_t slot, Client::Answer
   conflict.key = extra_.send_once(
       endpoint, conflict, [this, done = std::move(done)](const Result<Answer>& answer) {
         has_refused_ = has_refused_ || (answer.ok() && answer->outcome == ReplyOutcome::Refused);
+        has_erred_ = has_erred_ || (answer.ok() && answer->outcome == ReplyOutcome::Unknown);
         done(answer);
       });
   if (conflicts_.size() > kMostConflictsKept) conflicts_.erase(conflicts_.begin());

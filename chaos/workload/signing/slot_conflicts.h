@@ -96,7 +96,8 @@ class SlotConflicts {
   std::map<std::int64_t, Operation> conflicts_;  // by slot
   std::deque<Queued> queue_;
   std::size_t queued_in_flight_ = 0;
-  bool has_refused_ = false;  // otherwise the wait for a refusal would be in vain
+  // A signer that answers conflicts only with errors would never let a new slot pass.
+  bool has_refused_ = false, has_erred_ = false;
   bool keeps_asking_ = false, passes_ = false;
   std::uint64_t changes_ = 0;
   Instant progress_{};     // the last change or signature

@@ -25,8 +25,8 @@ judge::FirstSuccess first_acceptances(const Payments& payments) {
   return judge::first_success_among(std::move(accepted));
 }
 
-// Of each order, from its first request until its payment reached the node or it was refused. In
-// records that lack those arrivals, an acceptance ends it.
+// Of each order, from its first request until it was refused, or accepted and its payment had
+// reached the node. In records that lack those arrivals, an acceptance ends it.
 std::vector<judge::Wait> order_waits(const Payments& payments) {
   std::map<std::string, judge::Wait> orders;
   for (const Attempt& attempt : payments.attempts) {
@@ -40,9 +40,10 @@ std::vector<judge::Wait> order_waits(const Payments& payments) {
   }
   std::vector<judge::Wait> out;
   for (auto& [id, order] : orders) {
+    const std::int64_t accepted_us = order.unanswered ? order.start_us : order.end_us;
     if (order.end_us == judge::kForever) order.end_us = payments.end_us;
     if (payments.node && payments.node->arrivals.contains(id))
-      order = {order.start_us, std::max(order.start_us, payments.node->arrivals.at(id).seen_us),
+      order = {order.start_us, std::max(accepted_us, payments.node->arrivals.at(id).seen_us),
                false};
     else if (payments.node && !order.unanswered)
       order = {order.start_us, payments.end_us, true};
