@@ -51,7 +51,7 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
         "checked; later retries were not observed "
         "(the file has no `status`); hit 1 of 1 part, at 1 of 1 point, with 1 kind of fault");
   CHECK(verdict.withdrawal_undisturbed.n == 1);
-  CHECK(verdict.withdrawal_disturbed.max == Approx(2'099));
+  CHECK(verdict.withdrawal_disturbed.max == Approx(99));  // until the broadcast
   CHECK(verdict.recovery_ms.at("payout").max == Approx(1'855));
   CHECK(verdict.stories.empty());
   for (const auto& result : verdict.invariants) {  // its transactions have no signatures
