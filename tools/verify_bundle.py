@@ -89,7 +89,7 @@ MISREAD = (KeyError, TypeError, ValueError, IndexError, AttributeError, Overflow
 
 
 # ---- verifier/record_fields.py -------------------------------------------------------------------
-# Single values of a record: reading them strictly, and encoding them.
+# Single values of a record: reading them strictly.
 Record = Dict[str, Any]  # a JSON object. A wrong shape raises one of MISREAD where it is used.
 
 
@@ -114,11 +114,6 @@ def text(record: Record, name: str) -> str:
     if not isinstance(value, str):
         raise ValueError("%s is not a string" % name)
     return value
-
-
-def canonical(*parts: bytes) -> bytes:
-    """Byte strings as the project's canonical encoding has them: each behind its length."""
-    return b"".join(len(part).to_bytes(4, "big") + part for part in parts)
 
 
 def is_whole(number: object) -> bool:
@@ -180,15 +175,12 @@ class Scratch:
         self.query("CREATE TEMP TABLE %s (place INTEGER PRIMARY KEY, hash, data)" % name)
         return name
 
-    def query(self, statement: str, *values: object) -> List[Any]:
+    def query(self, statement: str, *values: object, rows: Any = None) -> List[Any]:
+        """With `rows`, it runs the statement once for each of them."""
         try:
-            return cast("List[Any]", self.cursor.execute(statement, values).fetchall())
-        except self.errors as error:
-            raise ScratchError(error) from error
-
-    def write(self, table: str, rows: Iterable[Tuple[int, int, bytes]]) -> None:
-        try:
-            self.cursor.executemany("REPLACE INTO %s VALUES (?, ?, ?)" % table, rows)
+            done = self.cursor.execute(statement, values) if rows is None else \
+                self.cursor.executemany(statement, rows)
+            return cast("List[Any]", done.fetchall())
         except self.errors as error:
             raise ScratchError(error) from error
 
@@ -229,7 +221,8 @@ class Table(Generic[K, V]):
             self.written = bytearray(FILTER_BITS // 8)  # saves most searches for an absent key
         for _, hash_, _ in self.unwritten.values():
             self.written[hash_ % FILTER_BITS >> 3] |= 1 << (hash_ & 7)
-        self.scratch.write(self.table, self.unwritten.values())
+        self.scratch.query("REPLACE INTO %s VALUES (?, ?, ?)" % self.table,
+                           rows=self.unwritten.values())
         self.recent, self.unwritten, self.reads, self.held_bytes = {}, {}, {}, 0
 
     def find(self, key: K) -> Tuple[int, V]:
@@ -316,10 +309,10 @@ class Table(Generic[K, V]):
                 yield thaw(data)
 
     def values(self) -> Iterator[V]:
-        return map(operator.itemgetter(1), self.items())
+        return (value for _, value in self.items())
 
     def __iter__(self) -> Iterator[K]:
-        return map(operator.itemgetter(0), self.items())
+        return (key for key, _ in self.items())
 
 
 def scratch_file(parts: Iterable[bytes]) -> BinaryIO:
@@ -435,6 +428,19 @@ class Report:
         if self.first:
             raise FirstFinding
 
+    @contextlib.contextmanager
+    def reading(self, prefix: str, show: Callable[[object], str] = repr) -> Iterator[None]:
+        """Malformed input ends the block with a finding. Later rules hide no earlier finding."""
+        try:
+            yield
+        except LaterRules:
+            if not self.findings:
+                raise
+        except Unreadable as error:
+            self.find(str(error))
+        except MISREAD as error:
+            self.find("%s: %s" % (prefix, show(error)))
+
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
@@ -522,38 +528,31 @@ def jacobian_add(point: Optional[Jacobian], x2: int, y2: int, curve: Domain) -> 
     return (x3, (r * (v - x3) - y1 * hhh) % p, z1 * h % p)
 
 
-def inverses(numbers: List[int], p: int) -> List[int]:
-    """Many at once by one inversion (Montgomery); none may be zero."""
-    products, product = [], 1
-    for number in numbers:
-        products.append(product)
-        product = product * number % p
-    inverse, out = pow(product, -1, p), []
-    for number, before in zip(reversed(numbers), reversed(products)):
-        out.append(inverse * before % p)
-        inverse = inverse * number % p
-    out.reverse()
-    return out
-
-
 def to_affine(points: Sequence[Jacobian], p: int = P) -> List[Affine]:
-    """None may be infinity."""
-    return [(x * by**2 % p, y * by**3 % p)
-            for (x, y, _), by in zip(points, inverses([z for _, _, z in points], p))]
+    """Many at once by one inversion (Montgomery); none may be infinity."""
+    products, product = [], 1
+    for _, _, z in points:
+        products.append(product)
+        product = product * z % p
+    inverse, out = pow(product, -1, p), []
+    for (x, y, z), before in zip(reversed(points), reversed(products)):
+        by = inverse * before % p
+        out.append((x * by**2 % p, y * by**3 % p))
+        inverse = inverse * z % p
+    return out[::-1]
 
 
 class Multiples:
     """Every digit's multiple of a point: times() adds and never doubles."""
 
-    def __init__(self, point: Affine, curve: Domain, window: int) -> None:
+    def __init__(self, point: Affine, curve: Domain = SECP256K1, window: int = WINDOW) -> None:
         self.rows: List[List[Affine]] = []
         self.curve, self.window, base = curve, window, point
         for _ in range(0, 256, window):
             row, at = [], None
-            for _ in range(2**window - 1):
+            for _ in range(2**window):
                 at = jacobian_add(at, *base, curve)
                 row.append(at)
-            row.append(jacobian_add(at, *base, curve))
             affine = to_affine(cast("List[Jacobian]", row), curve.p)  # none is infinity
             base = affine.pop()  # 2^window times the base
             self.rows.append(affine)
@@ -569,9 +568,7 @@ class Multiples:
         return out
 
 
-@functools.lru_cache(maxsize=8)
-def multiples_of(point: Affine, curve: Domain = SECP256K1, window: int = WINDOW) -> Multiples:
-    return Multiples(point, curve, window)
+multiples_of = functools.lru_cache(maxsize=8)(Multiples)
 
 
 def lift_x(x: int, curve: Domain = SECP256K1) -> Optional[Affine]:
@@ -582,6 +579,12 @@ def lift_x(x: int, curve: Domain = SECP256K1) -> Optional[Affine]:
     c = (pow(x, 3, p) + curve.a * x + curve.b) % p
     y = pow(c, (p + 1) // 4, p)
     return (x, y if y % 2 == 0 else p - y) if y * y % p == c else None
+
+
+def compress(point: Optional[Affine]) -> bytes:
+    if point is None:
+        raise ValueError("a key is the point at infinity")
+    return bytes([2 + point[1] % 2]) + point[0].to_bytes(32, "big")
 
 
 def decompress(key: bytes, curve: Domain = SECP256K1) -> Affine:
@@ -643,28 +646,23 @@ ED_BASE = (4 * pow(5, -1, ED_P) % ED_P).to_bytes(32, "little")
 # Verifies Ed25519 signatures (RFC 8032, 5.1.7).
 
 @functools.lru_cache(maxsize=8)
-def ed_multiples(key: bytes, window: int) -> List[List[Tuple[int, int, int]]]:
-    """Of an encoded point: each digit's multiples, as the factors that ed_add() takes from q."""
+def ed_multiples(key: bytes, window: int) -> List[List[EdPoint]]:
+    """Of an encoded point: each digit's multiples."""
     point, rows = cast(EdPoint, ed_decode(key)), []  # the caller has checked the key
     for _ in range(0, 258, window):
-        row = list(itertools.accumulate([point] * 2**window, ed_add))
-        point = row.pop()
-        rows.append([((y - x) * by % ED_P, (y + x) * by % ED_P, 2 * ED_D * t * by % ED_P) for
-                     (x, y, _, t), by in zip(row, inverses([one[2] for one in row], ED_P))])
+        *row, point = itertools.accumulate([point] * 2**window, ed_add)
+        rows.append(row)
     return rows
 
 
 def ed_times(scalar: int, key: bytes, window: int = WINDOW,
              plus: EdPoint = (0, 1, 1, 0)) -> EdPoint:
-    (x, y, z, t), p, mask = plus, ED_P, 2**window - 1
+    mask = 2**window - 1
     for row in ed_multiples(key, window):
         if scalar & mask:
-            a, b, c = row[(scalar & mask) - 1]
-            a, b, c, d = (y - x) * a % p, (y + x) * b % p, t * c % p, 2 * z
-            e, f, g, h = b - a, d - c, d + c, b + a
-            x, y, z, t = e * f % p, g * h % p, f * g % p, e * h % p
+            plus = ed_add(plus, row[(scalar & mask) - 1])
         scalar >>= window
-    return x, y, z, t
+    return plus
 
 
 @functools.lru_cache(maxsize=8)
@@ -709,6 +707,10 @@ class Curve:
         return multiples_of(self.point, self.curve, window).add_times(
             of_key, multiples_of(self.curve.g, self.curve, window).add_times(of_base, None))
 
+    def affine_sum(self, of_base: int, of_key: int, window: int = WINDOW) -> Optional[Affine]:
+        found = self.sum(of_base, of_key, window)
+        return to_affine([found], self.curve.p)[0] if found else None
+
     def bip340(self, message: bytes, signature: bytes, window: int = WINDOW) -> bool:
         """The key is the x of the point, whose y is even."""
         if len(signature) != 64:
@@ -718,16 +720,15 @@ class Curve:
             return False
         key = self.point[0].to_bytes(32, "big")
         e = int.from_bytes(tagged_hash("BIP0340/challenge", signature[:32] + key + message), "big")
-        found = self.sum(s, (N - e) % N, window)
-        if found is None:
-            return False
-        (x, y), = to_affine([found])
-        return x == r and y % 2 == 0
+        found = self.affine_sum(s, (N - e) % N, window)
+        return found is not None and found[0] == r and found[1] % 2 == 0
 
     def ecdsa(self, digest: bytes, der: bytes, window: int = WINDOW) -> bool:
         """Strict DER (BIP 66), low S (BIP 146)."""
-        numbers = der_numbers(der)
-        return numbers is not None and numbers[1] <= N // 2 and \
+        encoded = der_integers(der)
+        numbers = [int.from_bytes(one, "big") for one in encoded]
+        is_minimal = list(map(len, encoded)) == [one.bit_length() // 8 + 1 for one in numbers]
+        return bool(numbers) and is_minimal and numbers[1] <= N // 2 and \
             self.ecdsa_numbers(digest, numbers[0], numbers[1], window)
 
     def ecdsa_numbers(self, digest: bytes, r: int, s: int, window: int = WINDOW) -> bool:
@@ -736,29 +737,19 @@ class Curve:
             return False
         inverse = pow(s, -1, n)
         z = int.from_bytes(digest, "big")
-        found = self.sum(z * inverse % n, r * inverse % n, window)
-        if found is None:
-            return False
-        (x, _), = to_affine([found], self.curve.p)
-        return x % n == r
+        found = self.affine_sum(z * inverse % n, r * inverse % n, window)
+        return found is not None and found[0] % n == r
 
 
-def der_numbers(der: bytes) -> Optional[List[int]]:
-    if len(der) < 8 or len(der) > 72 or der[0] != 0x30 or der[1] != len(der) - 2:
-        return None
-    out, at = [], 2
-    for _ in range(2):
-        if at + 2 > len(der) or der[at] != 0x02:
-            return None
-        size = der[at + 1]
-        number = der[at + 2:at + 2 + size]
-        if size == 0 or len(number) != size or number[0] & 0x80:
-            return None
-        if size > 1 and number[0] == 0 and not number[1] & 0x80:
-            return None
-        out.append(int.from_bytes(number, "big"))
-        at += 2 + size
-    return out if at == len(der) else None
+def der_integers(der: bytes) -> List[bytes]:
+    """The two integers of a DER sequence, with any padding; empty for anything else."""
+    if len(der) < 8 or der[0] != 0x30 or der[1] != len(der) - 2:
+        return []
+    out, rest = [], der[2:]
+    while len(rest) >= 3 and rest[0] == 2 and 0 < rest[1] <= len(rest) - 2:
+        out.append(rest[2:2 + rest[1]])
+        rest = rest[2 + rest[1]:]
+    return out if len(out) == 2 and not rest else []
 
 
 def taproot_output(threshold_key: bytes) -> bytes:
@@ -767,8 +758,7 @@ def taproot_output(threshold_key: bytes) -> bytes:
     point, tweak = lift_x(int.from_bytes(inner, "big")), tagged_hash("TapTweak", inner)
     if point is None or int.from_bytes(tweak, "big") >= N:
         raise ValueError("no taproot key")
-    out = Curve(point).sum(int.from_bytes(tweak, "big"), 1)
-    (x, _), = to_affine([cast(Jacobian, out)])
+    x, _ = cast(Affine, Curve(point).affine_sum(int.from_bytes(tweak, "big"), 1))
     return x.to_bytes(32, "big")
 
 
@@ -790,13 +780,11 @@ def script_of_address(address: str) -> bytes:
     for character in address:
         number = number * 58 + BASE58.index(character)
     raw = number.to_bytes(25, "big")
-    if sha256d(raw[:21])[:4] != raw[21:]:
+    if sha256d(raw[:21])[:4] != raw[21:] or raw[0] not in (111, 196):
         raise ValueError("address " + address)
     if raw[0] == 111:
         return b"\x76\xa9\x14" + raw[1:21] + b"\x88\xac"
-    if raw[0] == 196:
-        return b"\xa9\x14" + raw[1:21] + b"\x87"
-    raise ValueError("address " + address)
+    return b"\xa9\x14" + raw[1:21] + b"\x87"
 
 
 def segwit_script(address: str) -> bytes:
@@ -877,8 +865,7 @@ class Transaction:
             raise ValueError("a witness marker without a witness")
         self.lock_time = reader.take(4)
         self.raw = reader.data[start:reader.at]
-        self.stripped = self.version + body + self.lock_time
-        self.hash = sha256d(self.stripped)
+        self.hash = sha256d(self.version + body + self.lock_time)
         self.txid = self.hash[::-1].hex()
 
     @staticmethod
@@ -942,6 +929,9 @@ class Block:
         self.transactions = [Transaction(reader) for _ in range(reader.compact())]
         if reader.at != len(data) or not self.transactions:
             raise ValueError("the block is empty or has extra bytes")
+        defect = self.defect()
+        if defect:
+            raise ValueError("the block " + defect)
 
     def defect(self) -> str:
         txids = [tx.hash for tx in self.transactions]
@@ -1040,6 +1030,14 @@ def header_of(name: str, size: int, link: str = "") -> bytes:
     return fields + b"%06o\0 " % sum(fields + b" " * 8 + rest) + rest
 
 
+def sha256_at(file: Readable, at: int, size: int) -> str:
+    file.seek(at)
+    digest = hashlib.sha256()
+    for left in range(size, 0, -READ_BYTES):
+        digest.update(file.read(min(left, READ_BYTES)))
+    return digest.hexdigest()
+
+
 class Archive:
     """The files of a canonical ustar by their place; contents are read as they are asked for."""
 
@@ -1112,17 +1110,8 @@ class Archive:
     def sha256(self, name: str) -> str:
         place = self.files[name]
         if place not in self.digests:
-            self.digests[place] = self.sha256_at(*place)
+            self.digests[place] = sha256_at(self.file, *place)
         return self.digests[place]
-
-    def sha256_at(self, at: int, left: int) -> str:
-        self.file.seek(at)
-        digest = hashlib.sha256()
-        while left:
-            part = self.file.read(min(left, READ_BYTES))
-            digest.update(part)
-            left -= len(part)
-        return digest.hexdigest()
 
     def read(self, name: str) -> bytes:
         if name not in self.files:
@@ -1569,7 +1558,6 @@ def check_time_stamp(archive: Archive, report: Report) -> None:
 #
 # Text around the key is ignored, except a fingerprint. `roulette verify` has the same rules.
 MOST_KEY_FILE_BYTES = 4096
-DER_KEY_START = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, 4
 DER_PRIVATE_KEY_START = bytes.fromhex("302e020100300506032b657004220420")  # RFC 8410, 7
 
 
@@ -1590,7 +1578,7 @@ def key_of_file(data: bytes, mode: int) -> bytes:
     """The public key. Raises ValueError unless the file names exactly one key."""
     if len(data) > MOST_KEY_FILE_BYTES:
         raise ValueError("larger than %d bytes, so not a key file" % MOST_KEY_FILE_BYTES)
-    if data[:-32] == DER_KEY_START:
+    if data[:-32] == ED25519_INFO:
         return data[-32:]
     is_utf_16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # PowerShell's `>`
     written = data.decode("utf-16" if is_utf_16 else "latin-1", "replace")
@@ -1701,13 +1689,8 @@ def big_amount(record: Record, name: str) -> int:
 
 def der_signature(item: bytes) -> Optional[Tuple[int, int]]:
     """(r, the lower of s and -s) of DER with a hash type; None for anything else."""
-    if len(item) < 9 or item[0] != 0x30 or item[1] != len(item) - 3:
-        return None
-    numbers, rest = [], item[2:-1]
-    while len(rest) >= 3 and rest[0] == 2 and 0 < rest[1] <= len(rest) - 2:
-        numbers.append(int.from_bytes(rest[2:2 + rest[1]], "big"))
-        rest = rest[2 + rest[1]:]
-    if rest or len(numbers) != 2 or max(numbers) >> 256:
+    numbers = [int.from_bytes(one, "big") for one in der_integers(item[:-1])]
+    if not numbers or max(numbers) >> 256:
         return None
     return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
 
@@ -1813,8 +1796,6 @@ class Payouts:
 
     def take_block(self, block: Block) -> Tuple[str, str]:
         """Returns its parent's hash and its own, as take_listed() does."""
-        if block.defect():
-            raise ValueError("the block " + block.defect())
         for tx in block.transactions:
             self.take_signatures(tx)
             for amount, script in tx.outputs:
@@ -1959,7 +1940,7 @@ def keccak256(data: bytes) -> bytes:
 # ---- verifier/real_messages.py -------------------------------------------------------------------
 # Messages that a driver built: their hashes, and what binds each one to its request.
 MESSAGE_HASHES: Dict[str, Callable[[bytes], bytes]] = {
-    "sha256": sha256, "sha256d": lambda data: sha256(sha256(data)), "keccak256": keccak256}
+    "sha256": sha256, "sha256d": sha256d, "keccak256": keccak256}
 
 
 def hex_list(record: Record, name: str) -> List[bytes]:
@@ -2028,11 +2009,10 @@ class ChildKey(Curve):
     """CKDpub of BIP 32. It multiplies with its parent's table, since it is used only once."""
 
     def __init__(self, parent: Affine, chain_code: bytes, index: int) -> None:
-        key = bytes([2 + parent[1] % 2]) + parent[0].to_bytes(32, "big")
-        both = hmac.digest(chain_code, key + index.to_bytes(4, "big"), "sha512")
+        both = hmac.digest(chain_code, compress(parent) + index.to_bytes(4, "big"), "sha512")
         self.parent, self.chain_code = Curve(parent), both[32:]
         self.tweak, self.sign = int.from_bytes(both[:32], "big"), 1
-        super().__init__(to_affine([cast(Jacobian, self.parent.sum(self.tweak, 1))])[0])
+        super().__init__(cast(Affine, self.parent.affine_sum(self.tweak, 1)))
 
     def sum(self, of_base: int, of_key: int, window: int = WINDOW) -> Optional[Jacobian]:
         of_key = of_key * self.sign % N
@@ -2076,14 +2056,13 @@ class Signer:
         self.earlier: Table[object, bytes] = Table()  # their digests in earlier runs
         if EARLIER_RECORD in archive.files:
             for line in counted_records(archive, EARLIER_RECORD, "roulette-signatures"):
-                if line["record"] != "totals":
-                    self.take_earlier(line, digest_of_preimage(line), line.get("slot"))
-
-    def take_earlier(self, line: Record, digest: bytes, slot: Optional[int]) -> None:
-        if self.signed_message(line, digest, slot) is None:
-            raise ValueError("not a valid signature")
-        for used in [*self.nonces_of(line), slot]:
-            self.earlier.setdefault(used, digest)
+                if line["record"] == "totals":
+                    continue
+                digest, slot = digest_of_preimage(line), line.get("slot")
+                if self.signed_message(line, digest, slot) is None:
+                    raise ValueError("not a valid signature")
+                for used in [*self.nonces_of(line), slot]:
+                    self.earlier.setdefault(used, digest)
 
     def signed_message(self, answer: Record, digest: bytes, slot: Optional[int]) -> Optional[bytes]:
         """What enough keys have signed for this request. None if the answer is not valid."""
@@ -2235,8 +2214,6 @@ def mined_transactions(archive: Archive, report: Report) -> Iterator[Transaction
             raise ValueError("the block does not continue the block before it")
         if height == 0 and block.hash != REGTEST_GENESIS:
             raise ValueError("block 0 is not the genesis block of regtest")
-        if block.defect():
-            raise ValueError("the block " + block.defect())
         report.count("blocks from the genesis block on")
         tip = block.hash
         yield from block.transactions
@@ -2364,12 +2341,11 @@ def contradict(report: Report, verdict: Record, what: str) -> None:
         report.unconfirmed.append("PASS NOT CONFIRMED: verdict.json says pass, but " + what)
 
 
-def check_unchanged(archive: Archive, report: Report, verdict: Record) -> None:
+def check_unchanged(archive: Archive, report: Report, verdict: Record, states: Record) -> None:
     """A verdict must admit that records were changed. check_safety() does this for a pass."""
     try:
         check_journal(archive)
     except Unreadable as error:
-        states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
         if verdict["verdict"] == "fail" and states.get("records-unchanged") != "open" or \
                 verdict["verdict"] == "inconclusive" and states.get("records-unchanged") == "shown":
             report.find(str(error))
@@ -2380,7 +2356,8 @@ def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
     written = archive.read("experiment.yaml").decode("utf-8", "replace")
     report.kind_of_rules = "signing" if "signing" in terms else "money"
     refuse_plug_ins(archive, written, terms)
-    check_unchanged(archive, report, verdict)
+    states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
+    check_unchanged(archive, report, verdict, states)
     if archive.json("journal.json").get("stopped_by") == "machine":
         if verdict["verdict"] != "inconclusive":
             contradict(report, verdict, "the test machine failed")
@@ -2391,7 +2368,6 @@ def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
         report.find("environment.json describes a user's system, but experiment.yaml does not")
     elif IDENTITY in archive.files:
         report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
-    states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
     if verdict["verdict"] != "pass" and states.get("records-complete") == "open":
         return report.unchecked.append("the safety claims, because the verdict says that records "
                                        "are damaged")
@@ -2649,16 +2625,18 @@ class Governance:
         act, who = entry["act"], entry["who"]
         if (entry["number"] == 1) != (act == "founded"):
             raise Forbidden("only the first entry may list the people, and it must")
+        if act == "founded":
+            self.people = People(entry["facts"]["people"])
+        if who not in self.people.roles:
+            raise Forbidden("%s is not registered in this log" % who)
         if act != "founded":
-            if who not in self.people.roles:
-                raise Forbidden("%s is not registered in this log" % who)
             role = self.people.roles[who]
             if act not in ALL_MAY | MAY[role]:
                 raise Forbidden("%s is %s, a role that may not log '%s'" % (who, role, act))
             if entry["at"] < self.last_at:
                 raise Forbidden("it is older than the entry before it")
             self.check_order(entry)
-        rule = {"founded": self.found, "planned": self.plan, "ordered": self.order,
+        rule = {"planned": self.plan, "ordered": self.order,
                 "people-proposed": self.propose, "people-agreed": self.agree,
                 "approved": self.approve, "ran": self.run, "stopped": self.close,
                 "ended": self.close, "lever-engaged": self.engage, "lever-found": self.engage,
@@ -2666,11 +2644,6 @@ class Governance:
         if rule:
             rule(entry)
         self.last_at = entry["at"]
-
-    def found(self, entry: Record) -> None:
-        self.people = People(entry["facts"]["people"])
-        if entry["who"] not in self.people.roles:
-            raise Forbidden("%s is not registered in this log" % entry["who"])
 
     def propose(self, entry: Record) -> None:
         people = People(entry["facts"]["people"])
@@ -2715,14 +2688,17 @@ class Governance:
         self.orders[entry["number"]] = {"facts": facts, "by": entry["who"], "used": False,
                                         "key": bytes.fromhex(facts["key"])}
 
+    def own_order(self, number: int, who: str) -> Record:
+        if not is_whole(number) or number not in self.orders or self.orders[number]["by"] != who:
+            raise Forbidden("there is no order %s of %s" % (number, who))
+        return self.orders[number]
+
     def check_order(self, entry: Record) -> None:
         """What the key of an order may sign."""
         facts, number = entry["facts"], entry["facts"].get("order", 0)
         if not is_whole(number) or number == 0:
             return
-        if number not in self.orders or self.orders[number]["by"] != entry["who"]:
-            raise Forbidden("there is no order %d of %s" % (number, entry["who"]))
-        order = self.orders[number]
+        order = self.own_order(number, entry["who"])
         if entry["act"] in ("refused", "lever-found"):
             return
         if entry["act"] in ("stopped", "ended", "judged"):
@@ -2836,12 +2812,10 @@ class Governance:
 
     def withdraw(self, entry: Record) -> None:
         number = entry["facts"]["withdrawn"]
-        if not is_whole(number) or number not in self.orders or \
-                self.orders[number]["by"] != entry["who"]:
-            raise Forbidden("there is no order %s of %s" % (number, entry["who"]))
-        if self.orders[number]["used"]:
+        order = self.own_order(number, entry["who"])
+        if order["used"]:
             raise Forbidden("order %d was already used" % number)
-        self.orders[number]["used"] = True
+        order["used"] = True
 
     def close(self, entry: Record) -> None:
         if entry["act"] == "stopped" and "withdrawn" in entry["facts"]:
@@ -3061,7 +3035,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
     """The verdict as stated, and the fingerprint of the signer. Both are valid without findings."""
     check_manifest(archive, report, TOP_RECORDS)
     verdict, signer = {}, None
-    try:
+    with report.reading("the bundle cannot be read to its end"):
         verdict = archive.json("verdict.json")
         signer = check_envelope(archive, report, verdict, trusted)
         check_time_stamp(archive, report)
@@ -3069,13 +3043,6 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_governance(archive, report, governance)
         check_verdict(archive, report, verdict, min_rules)
         check_safety(archive, report, verdict)
-    except LaterRules:
-        if not report.findings:
-            raise
-    except Unreadable as error:
-        report.find(str(error))
-    except MISREAD as error:
-        report.find("the bundle cannot be read to its end: %r" % error)
     check_views(archive, report)
     return verdict, signer
 
@@ -3206,7 +3173,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
                        governance: Optional[str], min_rules: int) -> Tuple[Record, Optional[str]]:
     check_manifest(archive, report, ["experiment.yaml"])
     exploration = signer = None
-    try:
+    with report.reading("the exploration cannot be read to its end"):
         exploration = Exploration(archive, report)
         signer = check_envelope(archive, report, exploration.results, trusted)
         check_time_stamp(archive, report)
@@ -3218,13 +3185,6 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
             report.find("no run shows that the exploration was under governance")
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
         exploration.check_logs()
-    except LaterRules:
-        if not report.findings:
-            raise
-    except Unreadable as error:
-        report.find(str(error))
-    except MISREAD as error:
-        report.find("the exploration cannot be read to its end: %r" % error)
     return exploration.stated if exploration else {}, signer
 
 
@@ -3253,12 +3213,6 @@ def times_plus(factor: int, point: Point, term: Point) -> Point:
             out = jacobian_add(out, *point, SECP256K1)
     out = jacobian_add(out, *term, SECP256K1) if term else out
     return to_affine([out])[0] if out else None
-
-
-def compress(point: Point) -> bytes:
-    if point is None:
-        raise ValueError("a key is the point at infinity")
-    return bytes([2 + point[1] % 2]) + point[0].to_bytes(32, "big")
 
 
 def signed_by(key: bytes, message: bytes, signature: bytes) -> bool:
@@ -3306,9 +3260,10 @@ class Ceremony:
                 require(signed_by(key, message, signatures[i]), "signer-%d: %s" % (i, defect))
 
     def check_test_signatures(self, signatures: List[bytes]) -> None:
+        protocol = b"BIP 445 draft 0.12"
         group = tagged_hash("quorum-roulette/group", b"".join([
-            canonical(b"BIP 445 draft 0.12"), self.n.to_bytes(2, "big"), self.t.to_bytes(2, "big"),
-            self.key, *self.shares]))
+            len(protocol).to_bytes(4, "big"), protocol, self.n.to_bytes(2, "big"),
+            self.t.to_bytes(2, "big"), self.key, *self.shares]))
         wallet = b"\2" + taproot_output(self.key)
         messages = [tagged_hash("Quorum Roulette/trial signature", group + i.to_bytes(4, "big"))
                     for i in range(math.ceil(self.n / self.t))]
@@ -3404,7 +3359,7 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
             report.find(name + " does not belong in a bundle of ceremonies")
     if governance:
         report.find("ceremonies are not under governance")
-    try:
+    with report.reading(CEREMONIES, str):
         require(archive.files[CEREMONIES][1] <= MOST_CEREMONY_BYTES, "larger than 32 MiB")
         stated = archive.json(CEREMONIES)
         if is_whole(stated["version"]) and stated["version"] > 1 and not report.findings:
@@ -3424,10 +3379,6 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
                                       "and the bundle has %d" % (logged, archive.run, renewals))
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
-    except Unreadable as error:
-        report.find(str(error))
-    except MISREAD as error:
-        report.find("%s: %s" % (CEREMONIES, error))
     return None
 
 
@@ -3530,14 +3481,8 @@ class Canary:
 
     def load_links(self, key: bytes) -> None:
         for name in ("chain/" + one for one in self.names("chain") if one.endswith(".dsse.json")):
-            try:
+            with self.report.reading(name + ": not a valid link", str):
                 link = open_link(self.read(name), key)
-            except LaterRules:
-                if not self.report.findings:
-                    raise
-            except MISREAD as error:
-                self.report.find("%s: not a valid link: %s" % (name, error))
-            else:
                 for defect in self.link_defects(name, link):
                     self.report.find("%s: %s" % (name, defect))
                 self.links[len(self.links)] = link
@@ -3584,10 +3529,7 @@ class Canary:
         self.report.include(name, inner)
 
     def check_run(self, link: Record, file: BinaryIO, report: Report) -> None:
-        digest = hashlib.sha256()
-        for part in iter(lambda: file.read(READ_BYTES), b""):
-            digest.update(part)
-        if digest.hexdigest() != link["bundle"]:
+        if sha256_at(file, 0, file.seek(0, os.SEEK_END)) != link["bundle"]:
             report.find("it does not match the SHA-256 in its link")
             return
         with open_archive(file, report) as archive:
@@ -3684,6 +3626,11 @@ class VisibleText:
 # ---- verifier/command.py -------------------------------------------------------------------------
 # The command line: flags and exit codes.
 
+def refuse(code: int, why: str) -> int:
+    print(why, file=sys.stderr)
+    return code
+
+
 def main(arguments: List[str]) -> int:
     words, trust, governance, first = [], None, None, False
     arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
@@ -3702,28 +3649,22 @@ def main(arguments: List[str]) -> int:
             log_folder = arguments.pop(0)
         elif word == "--first":
             first = True
-        elif word.startswith("-"):
-            print(USAGE, file=sys.stderr)
-            return 64
         else:
             words.append(word)
     is_canary = len(words) == 1 and os.path.isdir(words[0] + "/chain")
-    if len(words) != 1 or head and not is_canary:
-        print(USAGE, file=sys.stderr)
-        return 64
+    if len(words) != 1 or words[0].startswith("-") or head and not is_canary:
+        return refuse(64, USAGE)
     report = Report(first)
     try:
         trusted = trusted_of(trust) if trust is not None else None
     except (OSError, ValueError) as error:
-        print("--trust %s: %s" % (trust, error), file=sys.stderr)
-        return 64
+        return refuse(64, "--trust %s: %s" % (trust, error))
     try:
         if log_folder is not None:
             with open(os.path.join(log_folder, AUDIT), "rb") as file:
                 report.audit_log = log_entries(file.read())
     except (OSError, Unreadable) as error:
-        print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
-        return 2
+        return refuse(2, "--audit-log %s: %s" % (log_folder, error))
     verdict: Record = {}
     signer: Optional[str] = None
     try:
@@ -3735,26 +3676,21 @@ def main(arguments: List[str]) -> int:
             with open(words[0], "rb") as file:
                 why = no_archive(file)
                 if why:
-                    print("%s: %s" % (words[0], why), file=sys.stderr)
-                    return 2
+                    return refuse(2, "%s: %s" % (words[0], why))
                 verdict, signer = verify(file, trusted, report, governance, min_rules)
     except FirstFinding:
         pass
     except (LaterRules, TooLarge) as error:
-        print("%s: not verified: %s" % (words[0], error), file=sys.stderr)
-        return 2
+        return refuse(2, "%s: not verified: %s" % (words[0], error))
     except ScratchError as error:
-        print("%s: not verified: cannot use a temporary file (%s): set TMPDIR to a folder with "
-              "free space of three times the uncompressed bundle" % (words[0], error),
-              file=sys.stderr)
-        return 70
+        return refuse(70, "%s: not verified: cannot use a temporary file (%s): set TMPDIR to a "
+                      "folder with free space of three times the uncompressed bundle" %
+                      (words[0], error))
     except IsADirectoryError:
-        print(words[0] + ": this is a folder: create a bundle from it with `roulette "
-              "bundle`", file=sys.stderr)
-        return 2
+        return refuse(2, words[0] + ": this is a folder: create a bundle from it with `roulette "
+                      "bundle`")
     except OSError as error:
-        print("%s: %s" % (error.filename or words[0], error.strerror), file=sys.stderr)
-        return 2
+        return refuse(2, "%s: %s" % (error.filename or words[0], error.strerror))
     code = 1 if report.findings else \
         2 if report.other_views or report.unverified or report.unconfirmed else 0
     try:
@@ -3763,9 +3699,8 @@ def main(arguments: List[str]) -> int:
         say(report, verdict, signer, trusted)
         sys.stdout.flush()
     except OSError as error:  # a full disk or a closed pipe: a report that nobody got is no pass
-        print("verify_bundle.py: stdout cannot be written (%s); the result was not printed" %
-              error.strerror, file=sys.stderr)
-        return code or 70
+        return refuse(code or 70, "verify_bundle.py: stdout cannot be written (%s); the result "
+                      "was not printed" % error.strerror)
     return code
 
 

@@ -58,6 +58,14 @@ def header_of(name: str, size: int, link: str = "") -> bytes:
     return fields + b"%06o\0 " % sum(fields + b" " * 8 + rest) + rest
 
 
+def sha256_at(file: Readable, at: int, size: int) -> str:
+    file.seek(at)
+    digest = hashlib.sha256()
+    for left in range(size, 0, -READ_BYTES):
+        digest.update(file.read(min(left, READ_BYTES)))
+    return digest.hexdigest()
+
+
 class Archive:
     """The files of a canonical ustar by their place; contents are read as they are asked for."""
 
@@ -130,17 +138,8 @@ class Archive:
     def sha256(self, name: str) -> str:
         place = self.files[name]
         if place not in self.digests:
-            self.digests[place] = self.sha256_at(*place)
+            self.digests[place] = sha256_at(self.file, *place)
         return self.digests[place]
-
-    def sha256_at(self, at: int, left: int) -> str:
-        self.file.seek(at)
-        digest = hashlib.sha256()
-        while left:
-            part = self.file.read(min(left, READ_BYTES))
-            digest.update(part)
-            left -= len(part)
-        return digest.hexdigest()
 
     def read(self, name: str) -> bytes:
         if name not in self.files:

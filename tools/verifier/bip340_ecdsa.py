@@ -16,6 +16,10 @@ class Curve:
         return multiples_of(self.point, self.curve, window).add_times(
             of_key, multiples_of(self.curve.g, self.curve, window).add_times(of_base, None))
 
+    def affine_sum(self, of_base: int, of_key: int, window: int = WINDOW) -> Optional[Affine]:
+        found = self.sum(of_base, of_key, window)
+        return to_affine([found], self.curve.p)[0] if found else None
+
     def bip340(self, message: bytes, signature: bytes, window: int = WINDOW) -> bool:
         """The key is the x of the point, whose y is even."""
         if len(signature) != 64:
@@ -25,16 +29,15 @@ class Curve:
             return False
         key = self.point[0].to_bytes(32, "big")
         e = int.from_bytes(tagged_hash("BIP0340/challenge", signature[:32] + key + message), "big")
-        found = self.sum(s, (N - e) % N, window)
-        if found is None:
-            return False
-        (x, y), = to_affine([found])
-        return x == r and y % 2 == 0
+        found = self.affine_sum(s, (N - e) % N, window)
+        return found is not None and found[0] == r and found[1] % 2 == 0
 
     def ecdsa(self, digest: bytes, der: bytes, window: int = WINDOW) -> bool:
         """Strict DER (BIP 66), low S (BIP 146)."""
-        numbers = der_numbers(der)
-        return numbers is not None and numbers[1] <= N // 2 and \
+        encoded = der_integers(der)
+        numbers = [int.from_bytes(one, "big") for one in encoded]
+        is_minimal = list(map(len, encoded)) == [one.bit_length() // 8 + 1 for one in numbers]
+        return bool(numbers) and is_minimal and numbers[1] <= N // 2 and \
             self.ecdsa_numbers(digest, numbers[0], numbers[1], window)
 
     def ecdsa_numbers(self, digest: bytes, r: int, s: int, window: int = WINDOW) -> bool:
@@ -43,29 +46,19 @@ class Curve:
             return False
         inverse = pow(s, -1, n)
         z = int.from_bytes(digest, "big")
-        found = self.sum(z * inverse % n, r * inverse % n, window)
-        if found is None:
-            return False
-        (x, _), = to_affine([found], self.curve.p)
-        return x % n == r
+        found = self.affine_sum(z * inverse % n, r * inverse % n, window)
+        return found is not None and found[0] % n == r
 
 
-def der_numbers(der: bytes) -> Optional[List[int]]:
-    if len(der) < 8 or len(der) > 72 or der[0] != 0x30 or der[1] != len(der) - 2:
-        return None
-    out, at = [], 2
-    for _ in range(2):
-        if at + 2 > len(der) or der[at] != 0x02:
-            return None
-        size = der[at + 1]
-        number = der[at + 2:at + 2 + size]
-        if size == 0 or len(number) != size or number[0] & 0x80:
-            return None
-        if size > 1 and number[0] == 0 and not number[1] & 0x80:
-            return None
-        out.append(int.from_bytes(number, "big"))
-        at += 2 + size
-    return out if at == len(der) else None
+def der_integers(der: bytes) -> List[bytes]:
+    """The two integers of a DER sequence, with any padding; empty for anything else."""
+    if len(der) < 8 or der[0] != 0x30 or der[1] != len(der) - 2:
+        return []
+    out, rest = [], der[2:]
+    while len(rest) >= 3 and rest[0] == 2 and 0 < rest[1] <= len(rest) - 2:
+        out.append(rest[2:2 + rest[1]])
+        rest = rest[2 + rest[1]:]
+    return out if len(out) == 2 and not rest else []
 
 
 def taproot_output(threshold_key: bytes) -> bytes:
@@ -74,6 +67,5 @@ def taproot_output(threshold_key: bytes) -> bytes:
     point, tweak = lift_x(int.from_bytes(inner, "big")), tagged_hash("TapTweak", inner)
     if point is None or int.from_bytes(tweak, "big") >= N:
         raise ValueError("no taproot key")
-    out = Curve(point).sum(int.from_bytes(tweak, "big"), 1)
-    (x, _), = to_affine([cast(Jacobian, out)])
+    x, _ = cast(Affine, Curve(point).affine_sum(int.from_bytes(tweak, "big"), 1))
     return x.to_bytes(32, "big")

@@ -21,13 +21,11 @@ def script_of_address(address: str) -> bytes:
     for character in address:
         number = number * 58 + BASE58.index(character)
     raw = number.to_bytes(25, "big")
-    if sha256d(raw[:21])[:4] != raw[21:]:
+    if sha256d(raw[:21])[:4] != raw[21:] or raw[0] not in (111, 196):
         raise ValueError("address " + address)
     if raw[0] == 111:
         return b"\x76\xa9\x14" + raw[1:21] + b"\x88\xac"
-    if raw[0] == 196:
-        return b"\xa9\x14" + raw[1:21] + b"\x87"
-    raise ValueError("address " + address)
+    return b"\xa9\x14" + raw[1:21] + b"\x87"
 
 
 def segwit_script(address: str) -> bytes:
@@ -108,8 +106,7 @@ class Transaction:
             raise ValueError("a witness marker without a witness")
         self.lock_time = reader.take(4)
         self.raw = reader.data[start:reader.at]
-        self.stripped = self.version + body + self.lock_time
-        self.hash = sha256d(self.stripped)
+        self.hash = sha256d(self.version + body + self.lock_time)
         self.txid = self.hash[::-1].hex()
 
     @staticmethod
@@ -173,6 +170,9 @@ class Block:
         self.transactions = [Transaction(reader) for _ in range(reader.compact())]
         if reader.at != len(data) or not self.transactions:
             raise ValueError("the block is empty or has extra bytes")
+        defect = self.defect()
+        if defect:
+            raise ValueError("the block " + defect)
 
     def defect(self) -> str:
         txids = [tx.hash for tx in self.transactions]

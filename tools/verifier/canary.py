@@ -1,19 +1,17 @@
 """Verifies the folder of a canary: the chain of its segments, and their bundles."""
 import collections
 import errno
-import hashlib
 import itertools
 import os
 import re
 import stat
 from typing import BinaryIO, Iterator, List, Optional
 
-from .archive import from_json
-from .archive_limits import READ_BYTES
+from .archive import from_json, sha256_at
 from .ceremonies import require
 from .compression import open_archive
 from .ed25519 import ed25519_verify
-from .findings import MISREAD, FirstFinding
+from .findings import FirstFinding
 from .formats import VERDICTS
 from .hashes import sha256
 from .manifest import PUBLIC_KEY
@@ -120,14 +118,8 @@ class Canary:
 
     def load_links(self, key: bytes) -> None:
         for name in ("chain/" + one for one in self.names("chain") if one.endswith(".dsse.json")):
-            try:
+            with self.report.reading(name + ": not a valid link", str):
                 link = open_link(self.read(name), key)
-            except LaterRules:
-                if not self.report.findings:
-                    raise
-            except MISREAD as error:
-                self.report.find("%s: not a valid link: %s" % (name, error))
-            else:
                 for defect in self.link_defects(name, link):
                     self.report.find("%s: %s" % (name, defect))
                 self.links[len(self.links)] = link
@@ -174,10 +166,7 @@ class Canary:
         self.report.include(name, inner)
 
     def check_run(self, link: Record, file: BinaryIO, report: Report) -> None:
-        digest = hashlib.sha256()
-        for part in iter(lambda: file.read(READ_BYTES), b""):
-            digest.update(part)
-        if digest.hexdigest() != link["bundle"]:
+        if sha256_at(file, 0, file.seek(0, os.SEEK_END)) != link["bundle"]:
             report.find("it does not match the SHA-256 in its link")
             return
         with open_archive(file, report) as archive:

@@ -5,14 +5,13 @@ from typing import Dict, List, Optional, Set, cast
 
 from .archive import Archive, pretty
 from .bip340_ecdsa import Curve, taproot_output
-from .curves import (G, N, SECP256K1, Affine, Jacobian, decompress, jacobian_add, jacobian_double,
-                     lift_x, to_affine)
-from .findings import MISREAD, Unreadable
+from .curves import (G, N, SECP256K1, Affine, Jacobian, compress, decompress, jacobian_add,
+                     jacobian_double, lift_x, to_affine)
 from .formats import CEREMONIES
 from .hashes import tagged_hash
 from .left_out import logged_renewals
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
-from .record_fields import Record, canonical, is_whole
+from .record_fields import Record, is_whole
 from .report import LaterRules, Report
 from .statement import check_envelope, check_time_stamp
 
@@ -39,12 +38,6 @@ def times_plus(factor: int, point: Point, term: Point) -> Point:
             out = jacobian_add(out, *point, SECP256K1)
     out = jacobian_add(out, *term, SECP256K1) if term else out
     return to_affine([out])[0] if out else None
-
-
-def compress(point: Point) -> bytes:
-    if point is None:
-        raise ValueError("a key is the point at infinity")
-    return bytes([2 + point[1] % 2]) + point[0].to_bytes(32, "big")
 
 
 def signed_by(key: bytes, message: bytes, signature: bytes) -> bool:
@@ -92,9 +85,10 @@ class Ceremony:
                 require(signed_by(key, message, signatures[i]), "signer-%d: %s" % (i, defect))
 
     def check_test_signatures(self, signatures: List[bytes]) -> None:
+        protocol = b"BIP 445 draft 0.12"
         group = tagged_hash("quorum-roulette/group", b"".join([
-            canonical(b"BIP 445 draft 0.12"), self.n.to_bytes(2, "big"), self.t.to_bytes(2, "big"),
-            self.key, *self.shares]))
+            len(protocol).to_bytes(4, "big"), protocol, self.n.to_bytes(2, "big"),
+            self.t.to_bytes(2, "big"), self.key, *self.shares]))
         wallet = b"\2" + taproot_output(self.key)
         messages = [tagged_hash("Quorum Roulette/trial signature", group + i.to_bytes(4, "big"))
                     for i in range(math.ceil(self.n / self.t))]
@@ -190,7 +184,7 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
             report.find(name + " does not belong in a bundle of ceremonies")
     if governance:
         report.find("ceremonies are not under governance")
-    try:
+    with report.reading(CEREMONIES, str):
         require(archive.files[CEREMONIES][1] <= MOST_CEREMONY_BYTES, "larger than 32 MiB")
         stated = archive.json(CEREMONIES)
         if is_whole(stated["version"]) and stated["version"] > 1 and not report.findings:
@@ -210,8 +204,4 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
                                       "and the bundle has %d" % (logged, archive.run, renewals))
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
-    except Unreadable as error:
-        report.find(str(error))
-    except MISREAD as error:
-        report.find("%s: %s" % (CEREMONIES, error))
     return None

@@ -20,6 +20,11 @@ from .scratch import ScratchError
 from .trusted_key import trusted_of
 
 
+def refuse(code: int, why: str) -> int:
+    print(why, file=sys.stderr)
+    return code
+
+
 def main(arguments: List[str]) -> int:
     words, trust, governance, first = [], None, None, False
     arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
@@ -38,28 +43,22 @@ def main(arguments: List[str]) -> int:
             log_folder = arguments.pop(0)
         elif word == "--first":
             first = True
-        elif word.startswith("-"):
-            print(USAGE, file=sys.stderr)
-            return 64
         else:
             words.append(word)
     is_canary = len(words) == 1 and os.path.isdir(words[0] + "/chain")
-    if len(words) != 1 or head and not is_canary:
-        print(USAGE, file=sys.stderr)
-        return 64
+    if len(words) != 1 or words[0].startswith("-") or head and not is_canary:
+        return refuse(64, USAGE)
     report = Report(first)
     try:
         trusted = trusted_of(trust) if trust is not None else None
     except (OSError, ValueError) as error:
-        print("--trust %s: %s" % (trust, error), file=sys.stderr)
-        return 64
+        return refuse(64, "--trust %s: %s" % (trust, error))
     try:
         if log_folder is not None:
             with open(os.path.join(log_folder, AUDIT), "rb") as file:
                 report.audit_log = log_entries(file.read())
     except (OSError, Unreadable) as error:
-        print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
-        return 2
+        return refuse(2, "--audit-log %s: %s" % (log_folder, error))
     verdict: Record = {}
     signer: Optional[str] = None
     try:
@@ -71,26 +70,21 @@ def main(arguments: List[str]) -> int:
             with open(words[0], "rb") as file:
                 why = no_archive(file)
                 if why:
-                    print("%s: %s" % (words[0], why), file=sys.stderr)
-                    return 2
+                    return refuse(2, "%s: %s" % (words[0], why))
                 verdict, signer = verify(file, trusted, report, governance, min_rules)
     except FirstFinding:
         pass
     except (LaterRules, TooLarge) as error:
-        print("%s: not verified: %s" % (words[0], error), file=sys.stderr)
-        return 2
+        return refuse(2, "%s: not verified: %s" % (words[0], error))
     except ScratchError as error:
-        print("%s: not verified: cannot use a temporary file (%s): set TMPDIR to a folder with "
-              "free space of three times the uncompressed bundle" % (words[0], error),
-              file=sys.stderr)
-        return 70
+        return refuse(70, "%s: not verified: cannot use a temporary file (%s): set TMPDIR to a "
+                      "folder with free space of three times the uncompressed bundle" %
+                      (words[0], error))
     except IsADirectoryError:
-        print(words[0] + ": this is a folder: create a bundle from it with `roulette "
-              "bundle`", file=sys.stderr)
-        return 2
+        return refuse(2, words[0] + ": this is a folder: create a bundle from it with `roulette "
+                      "bundle`")
     except OSError as error:
-        print("%s: %s" % (error.filename or words[0], error.strerror), file=sys.stderr)
-        return 2
+        return refuse(2, "%s: %s" % (error.filename or words[0], error.strerror))
     code = 1 if report.findings else \
         2 if report.other_views or report.unverified or report.unconfirmed else 0
     try:
@@ -99,9 +93,8 @@ def main(arguments: List[str]) -> int:
         say(report, verdict, signer, trusted)
         sys.stdout.flush()
     except OSError as error:  # a full disk or a closed pipe: a report that nobody got is no pass
-        print("verify_bundle.py: stdout cannot be written (%s); the result was not printed" %
-              error.strerror, file=sys.stderr)
-        return code or 70
+        return refuse(code or 70, "verify_bundle.py: stdout cannot be written (%s); the result "
+                      "was not printed" % error.strerror)
     return code
 
 

@@ -59,38 +59,31 @@ def jacobian_add(point: Optional[Jacobian], x2: int, y2: int, curve: Domain) -> 
     return (x3, (r * (v - x3) - y1 * hhh) % p, z1 * h % p)
 
 
-def inverses(numbers: List[int], p: int) -> List[int]:
-    """Many at once by one inversion (Montgomery); none may be zero."""
-    products, product = [], 1
-    for number in numbers:
-        products.append(product)
-        product = product * number % p
-    inverse, out = pow(product, -1, p), []
-    for number, before in zip(reversed(numbers), reversed(products)):
-        out.append(inverse * before % p)
-        inverse = inverse * number % p
-    out.reverse()
-    return out
-
-
 def to_affine(points: Sequence[Jacobian], p: int = P) -> List[Affine]:
-    """None may be infinity."""
-    return [(x * by**2 % p, y * by**3 % p)
-            for (x, y, _), by in zip(points, inverses([z for _, _, z in points], p))]
+    """Many at once by one inversion (Montgomery); none may be infinity."""
+    products, product = [], 1
+    for _, _, z in points:
+        products.append(product)
+        product = product * z % p
+    inverse, out = pow(product, -1, p), []
+    for (x, y, z), before in zip(reversed(points), reversed(products)):
+        by = inverse * before % p
+        out.append((x * by**2 % p, y * by**3 % p))
+        inverse = inverse * z % p
+    return out[::-1]
 
 
 class Multiples:
     """Every digit's multiple of a point: times() adds and never doubles."""
 
-    def __init__(self, point: Affine, curve: Domain, window: int) -> None:
+    def __init__(self, point: Affine, curve: Domain = SECP256K1, window: int = WINDOW) -> None:
         self.rows: List[List[Affine]] = []
         self.curve, self.window, base = curve, window, point
         for _ in range(0, 256, window):
             row, at = [], None
-            for _ in range(2**window - 1):
+            for _ in range(2**window):
                 at = jacobian_add(at, *base, curve)
                 row.append(at)
-            row.append(jacobian_add(at, *base, curve))
             affine = to_affine(cast("List[Jacobian]", row), curve.p)  # none is infinity
             base = affine.pop()  # 2^window times the base
             self.rows.append(affine)
@@ -106,9 +99,7 @@ class Multiples:
         return out
 
 
-@functools.lru_cache(maxsize=8)
-def multiples_of(point: Affine, curve: Domain = SECP256K1, window: int = WINDOW) -> Multiples:
-    return Multiples(point, curve, window)
+multiples_of = functools.lru_cache(maxsize=8)(Multiples)
 
 
 def lift_x(x: int, curve: Domain = SECP256K1) -> Optional[Affine]:
@@ -119,6 +110,12 @@ def lift_x(x: int, curve: Domain = SECP256K1) -> Optional[Affine]:
     c = (pow(x, 3, p) + curve.a * x + curve.b) % p
     y = pow(c, (p + 1) // 4, p)
     return (x, y if y % 2 == 0 else p - y) if y * y % p == c else None
+
+
+def compress(point: Optional[Affine]) -> bytes:
+    if point is None:
+        raise ValueError("a key is the point at infinity")
+    return bytes([2 + point[1] % 2]) + point[0].to_bytes(32, "big")
 
 
 def decompress(key: bytes, curve: Domain = SECP256K1) -> Affine:

@@ -2,35 +2,30 @@
 import functools
 import hashlib
 import itertools
-from typing import List, Tuple, cast
+from typing import List, cast
 
-from .curves import WINDOW, inverses
-from .ed25519_points import ED_BASE, ED_D, ED_L, ED_P, EdPoint, ed_add, ed_decode, ed_encode
+from .curves import WINDOW
+from .ed25519_points import ED_BASE, ED_L, ED_P, EdPoint, ed_add, ed_decode, ed_encode
 
 
 @functools.lru_cache(maxsize=8)
-def ed_multiples(key: bytes, window: int) -> List[List[Tuple[int, int, int]]]:
-    """Of an encoded point: each digit's multiples, as the factors that ed_add() takes from q."""
+def ed_multiples(key: bytes, window: int) -> List[List[EdPoint]]:
+    """Of an encoded point: each digit's multiples."""
     point, rows = cast(EdPoint, ed_decode(key)), []  # the caller has checked the key
     for _ in range(0, 258, window):
-        row = list(itertools.accumulate([point] * 2**window, ed_add))
-        point = row.pop()
-        rows.append([((y - x) * by % ED_P, (y + x) * by % ED_P, 2 * ED_D * t * by % ED_P) for
-                     (x, y, _, t), by in zip(row, inverses([one[2] for one in row], ED_P))])
+        *row, point = itertools.accumulate([point] * 2**window, ed_add)
+        rows.append(row)
     return rows
 
 
 def ed_times(scalar: int, key: bytes, window: int = WINDOW,
              plus: EdPoint = (0, 1, 1, 0)) -> EdPoint:
-    (x, y, z, t), p, mask = plus, ED_P, 2**window - 1
+    mask = 2**window - 1
     for row in ed_multiples(key, window):
         if scalar & mask:
-            a, b, c = row[(scalar & mask) - 1]
-            a, b, c, d = (y - x) * a % p, (y + x) * b % p, t * c % p, 2 * z
-            e, f, g, h = b - a, d - c, d + c, b + a
-            x, y, z, t = e * f % p, g * h % p, f * g % p, e * h % p
+            plus = ed_add(plus, row[(scalar & mask) - 1])
         scalar >>= window
-    return x, y, z, t
+    return plus
 
 
 @functools.lru_cache(maxsize=8)

@@ -4,7 +4,7 @@ import sys
 from typing import Dict, Optional, Set, Tuple
 
 from .archive import Archive
-from .findings import MISREAD, Unreadable
+from .findings import Unreadable
 from .formats import EXPLORATION, VIEWS_NUMBER
 from .left_out import log_entries, logged_trials, trials_left_out
 from .manifest import AUDIT, ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
@@ -137,7 +137,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
                        governance: Optional[str], min_rules: int) -> Tuple[Record, Optional[str]]:
     check_manifest(archive, report, ["experiment.yaml"])
     exploration = signer = None
-    try:
+    with report.reading("the exploration cannot be read to its end"):
         exploration = Exploration(archive, report)
         signer = check_envelope(archive, report, exploration.results, trusted)
         check_time_stamp(archive, report)
@@ -149,11 +149,4 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
             report.find("no run shows that the exploration was under governance")
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
         exploration.check_logs()
-    except LaterRules:
-        if not report.findings:
-            raise
-    except Unreadable as error:
-        report.find(str(error))
-    except MISREAD as error:
-        report.find("the exploration cannot be read to its end: %r" % error)
     return exploration.stated if exploration else {}, signer

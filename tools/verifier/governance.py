@@ -188,16 +188,18 @@ class Governance:
         act, who = entry["act"], entry["who"]
         if (entry["number"] == 1) != (act == "founded"):
             raise Forbidden("only the first entry may list the people, and it must")
+        if act == "founded":
+            self.people = People(entry["facts"]["people"])
+        if who not in self.people.roles:
+            raise Forbidden("%s is not registered in this log" % who)
         if act != "founded":
-            if who not in self.people.roles:
-                raise Forbidden("%s is not registered in this log" % who)
             role = self.people.roles[who]
             if act not in ALL_MAY | MAY[role]:
                 raise Forbidden("%s is %s, a role that may not log '%s'" % (who, role, act))
             if entry["at"] < self.last_at:
                 raise Forbidden("it is older than the entry before it")
             self.check_order(entry)
-        rule = {"founded": self.found, "planned": self.plan, "ordered": self.order,
+        rule = {"planned": self.plan, "ordered": self.order,
                 "people-proposed": self.propose, "people-agreed": self.agree,
                 "approved": self.approve, "ran": self.run, "stopped": self.close,
                 "ended": self.close, "lever-engaged": self.engage, "lever-found": self.engage,
@@ -205,11 +207,6 @@ class Governance:
         if rule:
             rule(entry)
         self.last_at = entry["at"]
-
-    def found(self, entry: Record) -> None:
-        self.people = People(entry["facts"]["people"])
-        if entry["who"] not in self.people.roles:
-            raise Forbidden("%s is not registered in this log" % entry["who"])
 
     def propose(self, entry: Record) -> None:
         people = People(entry["facts"]["people"])
@@ -254,14 +251,17 @@ class Governance:
         self.orders[entry["number"]] = {"facts": facts, "by": entry["who"], "used": False,
                                         "key": bytes.fromhex(facts["key"])}
 
+    def own_order(self, number: int, who: str) -> Record:
+        if not is_whole(number) or number not in self.orders or self.orders[number]["by"] != who:
+            raise Forbidden("there is no order %s of %s" % (number, who))
+        return self.orders[number]
+
     def check_order(self, entry: Record) -> None:
         """What the key of an order may sign."""
         facts, number = entry["facts"], entry["facts"].get("order", 0)
         if not is_whole(number) or number == 0:
             return
-        if number not in self.orders or self.orders[number]["by"] != entry["who"]:
-            raise Forbidden("there is no order %d of %s" % (number, entry["who"]))
-        order = self.orders[number]
+        order = self.own_order(number, entry["who"])
         if entry["act"] in ("refused", "lever-found"):
             return
         if entry["act"] in ("stopped", "ended", "judged"):
@@ -375,12 +375,10 @@ class Governance:
 
     def withdraw(self, entry: Record) -> None:
         number = entry["facts"]["withdrawn"]
-        if not is_whole(number) or number not in self.orders or \
-                self.orders[number]["by"] != entry["who"]:
-            raise Forbidden("there is no order %s of %s" % (number, entry["who"]))
-        if self.orders[number]["used"]:
+        order = self.own_order(number, entry["who"])
+        if order["used"]:
             raise Forbidden("order %d was already used" % number)
-        self.orders[number]["used"] = True
+        order["used"] = True
 
     def close(self, entry: Record) -> None:
         if entry["act"] == "stopped" and "withdrawn" in entry["facts"]:

@@ -97,8 +97,6 @@ class Payouts:
 
     def take_block(self, block: Block) -> Tuple[str, str]:
         """Returns its parent's hash and its own, as take_listed() does."""
-        if block.defect():
-            raise ValueError("the block " + block.defect())
         for tx in block.transactions:
             self.take_signatures(tx)
             for amount, script in tx.outputs:

@@ -2,12 +2,12 @@
 import re
 from typing import Callable, Dict, List, Optional
 
-from .hashes import sha256
+from .hashes import sha256, sha256d
 from .keccak import keccak256
 from .record_fields import Record
 
 MESSAGE_HASHES: Dict[str, Callable[[bytes], bytes]] = {
-    "sha256": sha256, "sha256d": lambda data: sha256(sha256(data)), "keccak256": keccak256}
+    "sha256": sha256, "sha256d": sha256d, "keccak256": keccak256}
 
 
 def hex_list(record: Record, name: str) -> List[bytes]:

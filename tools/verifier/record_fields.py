@@ -1,4 +1,4 @@
-"""Single values of a record: reading them strictly, and encoding them."""
+"""Single values of a record: reading them strictly."""
 import math
 from typing import Any, Dict, NoReturn
 
@@ -26,11 +26,6 @@ def text(record: Record, name: str) -> str:
     if not isinstance(value, str):
         raise ValueError("%s is not a string" % name)
     return value
-
-
-def canonical(*parts: bytes) -> bytes:
-    """Byte strings as the project's canonical encoding has them: each behind its length."""
-    return b"".join(len(part).to_bytes(4, "big") + part for part in parts)
 
 
 def is_whole(number: object) -> bool:

@@ -1,9 +1,10 @@
 """What a verification found, counted and did not check."""
 import collections
-from typing import Dict, Iterable, Iterator, List, Optional, Tuple
+import contextlib
+from typing import Callable, Dict, Iterable, Iterator, List, Optional, Tuple
 
 from .earlier_orders import OrderBook, RunPayments
-from .findings import MOST_LISTED, FirstFinding
+from .findings import MISREAD, MOST_LISTED, FirstFinding, Unreadable
 from .formats import CURRENT_RULES
 from .record_fields import Record
 from .scratch import Table
@@ -58,6 +59,19 @@ class Report:
         self.findings.append(what)
         if self.first:
             raise FirstFinding
+
+    @contextlib.contextmanager
+    def reading(self, prefix: str, show: Callable[[object], str] = repr) -> Iterator[None]:
+        """Malformed input ends the block with a finding. Later rules hide no earlier finding."""
+        try:
+            yield
+        except LaterRules:
+            if not self.findings:
+                raise
+        except Unreadable as error:
+            self.find(str(error))
+        except MISREAD as error:
+            self.find("%s: %s" % (prefix, show(error)))
 
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more

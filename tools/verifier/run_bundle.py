@@ -3,7 +3,7 @@ import json
 from typing import List, Optional, Tuple
 
 from .archive import Archive
-from .findings import MISREAD, Unreadable
+from .findings import Unreadable
 from .formats import CURRENT_RULES, FIRST_RULES, VERDICTS, VIEWS_NUMBER
 from .governance import check_governance
 from .manifest import (AUDIT, ENVELOPE, IDENTITY, MANIFEST, PUBLIC_KEY, TIME_STAMP, TOP_RECORDS,
@@ -60,7 +60,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
     """The verdict as stated, and the fingerprint of the signer. Both are valid without findings."""
     check_manifest(archive, report, TOP_RECORDS)
     verdict, signer = {}, None
-    try:
+    with report.reading("the bundle cannot be read to its end"):
         verdict = archive.json("verdict.json")
         signer = check_envelope(archive, report, verdict, trusted)
         check_time_stamp(archive, report)
@@ -68,12 +68,5 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_governance(archive, report, governance)
         check_verdict(archive, report, verdict, min_rules)
         check_safety(archive, report, verdict)
-    except LaterRules:
-        if not report.findings:
-            raise
-    except Unreadable as error:
-        report.find(str(error))
-    except MISREAD as error:
-        report.find("the bundle cannot be read to its end: %r" % error)
     check_views(archive, report)
     return verdict, signer

@@ -52,12 +52,11 @@ def contradict(report: Report, verdict: Record, what: str) -> None:
         report.unconfirmed.append("PASS NOT CONFIRMED: verdict.json says pass, but " + what)
 
 
-def check_unchanged(archive: Archive, report: Report, verdict: Record) -> None:
+def check_unchanged(archive: Archive, report: Report, verdict: Record, states: Record) -> None:
     """A verdict must admit that records were changed. check_safety() does this for a pass."""
     try:
         check_journal(archive)
     except Unreadable as error:
-        states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
         if verdict["verdict"] == "fail" and states.get("records-unchanged") != "open" or \
                 verdict["verdict"] == "inconclusive" and states.get("records-unchanged") == "shown":
             report.find(str(error))
@@ -68,7 +67,8 @@ def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
     written = archive.read("experiment.yaml").decode("utf-8", "replace")
     report.kind_of_rules = "signing" if "signing" in terms else "money"
     refuse_plug_ins(archive, written, terms)
-    check_unchanged(archive, report, verdict)
+    states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
+    check_unchanged(archive, report, verdict, states)
     if archive.json("journal.json").get("stopped_by") == "machine":
         if verdict["verdict"] != "inconclusive":
             contradict(report, verdict, "the test machine failed")
@@ -79,7 +79,6 @@ def check_safety(archive: Archive, report: Report, verdict: Record) -> None:
         report.find("environment.json describes a user's system, but experiment.yaml does not")
     elif IDENTITY in archive.files:
         report.find(IDENTITY + ": unexpected: only runs on the built-in cluster have this file")
-    states = {claim["id"]: claim["state"] for claim in verdict.get("claims", [])}
     if verdict["verdict"] != "pass" and states.get("records-complete") == "open":
         return report.unchecked.append("the safety claims, because the verdict says that records "
                                        "are damaged")

@@ -4,7 +4,6 @@ It stores copies: a changed item must be stored again. A small one never touches
 """
 import itertools
 import marshal
-import operator
 import os
 import pickle
 import tempfile
@@ -52,15 +51,12 @@ class Scratch:
         self.query("CREATE TEMP TABLE %s (place INTEGER PRIMARY KEY, hash, data)" % name)
         return name
 
-    def query(self, statement: str, *values: object) -> List[Any]:
+    def query(self, statement: str, *values: object, rows: Any = None) -> List[Any]:
+        """With `rows`, it runs the statement once for each of them."""
         try:
-            return cast("List[Any]", self.cursor.execute(statement, values).fetchall())
-        except self.errors as error:
-            raise ScratchError(error) from error
-
-    def write(self, table: str, rows: Iterable[Tuple[int, int, bytes]]) -> None:
-        try:
-            self.cursor.executemany("REPLACE INTO %s VALUES (?, ?, ?)" % table, rows)
+            done = self.cursor.execute(statement, values) if rows is None else \
+                self.cursor.executemany(statement, rows)
+            return cast("List[Any]", done.fetchall())
         except self.errors as error:
             raise ScratchError(error) from error
 
@@ -101,7 +97,8 @@ class Table(Generic[K, V]):
             self.written = bytearray(FILTER_BITS // 8)  # saves most searches for an absent key
         for _, hash_, _ in self.unwritten.values():
             self.written[hash_ % FILTER_BITS >> 3] |= 1 << (hash_ & 7)
-        self.scratch.write(self.table, self.unwritten.values())
+        self.scratch.query("REPLACE INTO %s VALUES (?, ?, ?)" % self.table,
+                           rows=self.unwritten.values())
         self.recent, self.unwritten, self.reads, self.held_bytes = {}, {}, {}, 0
 
     def find(self, key: K) -> Tuple[int, V]:
@@ -188,10 +185,10 @@ class Table(Generic[K, V]):
                 yield thaw(data)
 
     def values(self) -> Iterator[V]:
-        return map(operator.itemgetter(1), self.items())
+        return (value for _, value in self.items())
 
     def __iter__(self) -> Iterator[K]:
-        return map(operator.itemgetter(0), self.items())
+        return (key for key, _ in self.items())
 
 
 def scratch_file(parts: Iterable[bytes]) -> BinaryIO:

@@ -5,8 +5,7 @@ from typing import Callable, Iterator, List, Optional, Tuple, cast
 
 from .archive import Archive
 from .bip340_ecdsa import Curve
-from .curves import (N, P256, SECP256K1, WINDOW, Affine, Jacobian, decompress, to_affine,
-                     window_for)
+from .curves import N, P256, SECP256K1, WINDOW, Affine, Jacobian, compress, decompress, window_for
 from .ed25519 import ed25519_verify
 from .hashes import tagged_hash
 from .history import GETS, Violation, counted_records, history
@@ -34,11 +33,10 @@ class ChildKey(Curve):
     """CKDpub of BIP 32. It multiplies with its parent's table, since it is used only once."""
 
     def __init__(self, parent: Affine, chain_code: bytes, index: int) -> None:
-        key = bytes([2 + parent[1] % 2]) + parent[0].to_bytes(32, "big")
-        both = hmac.digest(chain_code, key + index.to_bytes(4, "big"), "sha512")
+        both = hmac.digest(chain_code, compress(parent) + index.to_bytes(4, "big"), "sha512")
         self.parent, self.chain_code = Curve(parent), both[32:]
         self.tweak, self.sign = int.from_bytes(both[:32], "big"), 1
-        super().__init__(to_affine([cast(Jacobian, self.parent.sum(self.tweak, 1))])[0])
+        super().__init__(cast(Affine, self.parent.affine_sum(self.tweak, 1)))
 
     def sum(self, of_base: int, of_key: int, window: int = WINDOW) -> Optional[Jacobian]:
         of_key = of_key * self.sign % N
@@ -82,14 +80,13 @@ class Signer:
         self.earlier: Table[object, bytes] = Table()  # their digests in earlier runs
         if EARLIER_RECORD in archive.files:
             for line in counted_records(archive, EARLIER_RECORD, "roulette-signatures"):
-                if line["record"] != "totals":
-                    self.take_earlier(line, digest_of_preimage(line), line.get("slot"))
-
-    def take_earlier(self, line: Record, digest: bytes, slot: Optional[int]) -> None:
-        if self.signed_message(line, digest, slot) is None:
-            raise ValueError("not a valid signature")
-        for used in [*self.nonces_of(line), slot]:
-            self.earlier.setdefault(used, digest)
+                if line["record"] == "totals":
+                    continue
+                digest, slot = digest_of_preimage(line), line.get("slot")
+                if self.signed_message(line, digest, slot) is None:
+                    raise ValueError("not a valid signature")
+                for used in [*self.nonces_of(line), slot]:
+                    self.earlier.setdefault(used, digest)
 
     def signed_message(self, answer: Record, digest: bytes, slot: Optional[int]) -> Optional[bytes]:
         """What enough keys have signed for this request. None if the answer is not valid."""

@@ -1,18 +1,14 @@
 """Finds the signatures in the inputs of any Bitcoin transaction."""
 from typing import List, Optional, Tuple
 
+from .bip340_ecdsa import der_integers
 from .curves import N
 
 
 def der_signature(item: bytes) -> Optional[Tuple[int, int]]:
     """(r, the lower of s and -s) of DER with a hash type; None for anything else."""
-    if len(item) < 9 or item[0] != 0x30 or item[1] != len(item) - 3:
-        return None
-    numbers, rest = [], item[2:-1]
-    while len(rest) >= 3 and rest[0] == 2 and 0 < rest[1] <= len(rest) - 2:
-        numbers.append(int.from_bytes(rest[2:2 + rest[1]], "big"))
-        rest = rest[2 + rest[1]:]
-    if rest or len(numbers) != 2 or max(numbers) >> 256:
+    numbers = [int.from_bytes(one, "big") for one in der_integers(item[:-1])]
+    if not numbers or max(numbers) >> 256:
         return None
     return numbers[0], min(numbers[1], (N - numbers[1]) % 2**256)
 

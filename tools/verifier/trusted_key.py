@@ -10,10 +10,9 @@ import re
 
 from .ed25519 import ed_times
 from .ed25519_points import ED_BASE, ed_encode
-from .statement import PEM_END, PEM_START, fingerprint, key_of_pem
+from .statement import ED25519_INFO, PEM_END, PEM_START, fingerprint, key_of_pem
 
 MOST_KEY_FILE_BYTES = 4096
-DER_KEY_START = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, 4
 DER_PRIVATE_KEY_START = bytes.fromhex("302e020100300506032b657004220420")  # RFC 8410, 7
 
 
@@ -34,7 +33,7 @@ def key_of_file(data: bytes, mode: int) -> bytes:
     """The public key. Raises ValueError unless the file names exactly one key."""
     if len(data) > MOST_KEY_FILE_BYTES:
         raise ValueError("larger than %d bytes, so not a key file" % MOST_KEY_FILE_BYTES)
-    if data[:-32] == DER_KEY_START:
+    if data[:-32] == ED25519_INFO:
         return data[-32:]
     is_utf_16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # PowerShell's `>`
     written = data.decode("utf-16" if is_utf_16 else "latin-1", "replace")
