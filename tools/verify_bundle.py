@@ -929,9 +929,6 @@ class Block:
         self.transactions = [Transaction(reader) for _ in range(reader.compact())]
         if reader.at != len(data) or not self.transactions:
             raise ValueError("the block is empty or has extra bytes")
-        defect = self.defect()
-        if defect:
-            raise ValueError("the block " + defect)
 
     def defect(self) -> str:
         txids = [tx.hash for tx in self.transactions]
@@ -1613,6 +1610,7 @@ def trusted_of(word: str) -> str:
 # What the records of every run have: their digests, their ends, and the clients' requests.
 Violation = Tuple[str, str]  # the claim, and a line that says what violates it
 GETS = ("poll", "resolve")
+SESSIONS_RECORD = "state/sessions.ndjson"  # only with a tap at a member of a quorum
 
 
 def check_journal(archive: Archive) -> None:
@@ -1675,6 +1673,21 @@ def history(archive: Archive) -> Iterator[Record]:
             raise ValueError("unknown type " + kind)
     if stated != (len(keys), len(requests)) or outcomes != len(requests):
         raise ValueError("the counts in its end record do not match its contents")
+
+
+def member_nonces_unique(archive: Archive, quorum: Record, claim: str,
+                         is_requested: Callable[[str], bool]) -> Iterator[Violation]:
+    """No nonce is in the sessions of two requested keys. A session's first line has its key."""
+    if not quorum.get("nonce_field") or SESSIONS_RECORD not in archive.files:
+        return
+    first: Table[str, str] = Table()  # the key, by nonce
+    session, key = None, ""
+    for line in counted_records(archive, SESSIONS_RECORD, "roulette-sessions"):
+        if line["record"] != "limit" and line["session"] != session:
+            session, key = integer(line, "session"), line.get("key", "")
+        for nonce in line.get("nonces", []):
+            if is_requested(key) and first.setdefault(nonce, key) != key:
+                yield claim, "%s: %s: member-nonce-reused" % (claim, archive.where)
 
 
 def big_amount(record: Record, name: str) -> int:
@@ -1796,6 +1809,8 @@ class Payouts:
 
     def take_block(self, block: Block) -> Tuple[str, str]:
         """Returns its parent's hash and its own, as take_listed() does."""
+        if block.defect():
+            raise ValueError("the block " + block.defect())
         for tx in block.transactions:
             self.take_signatures(tx)
             for amount, script in tx.outputs:
@@ -1888,6 +1903,10 @@ def payout_violations(archive: Archive, terms: Record, report: Report) -> Iterat
     for r, s in run.signatures:  # a nonce, a key and a hash fix s
         if run.earlier_signatures.setdefault(r, s) != s:
             yield "nonce-unique", "transaction-nonce-reused: %064x" % r
+    # The judge decides no claim about a run with an order that is too small.
+    if "quorum" in terms and all(order.amount > 2 * run.fee for order in run.orders.values()):
+        yield from member_nonces_unique(archive, terms["quorum"], "member-nonces-unique",
+                                        lambda key: run.refused.get(key) is False)
     report.payments = run.for_series()
     report.count("payments of the system under test", len(run.orders))
     report.count("blocks of its chain", run.tip[0] - run.start[0])
@@ -2111,7 +2130,10 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
     signer, valid = Signer(archive, terms), 0
     asked: Table[str, Tuple[bytes, Optional[int]]] = Table()  # the digest and the slot of each key
     uses: Table[Tuple[object, bytes], str] = Table()  # where a nonce or slot signed a digest
+    requested: Table[str, None] = Table()
     for line in history(archive):
+        if line["type"] != "key":
+            requested.add(line["key"])
         if line["type"] == "key":
             asked[line["key"]] = (digest_of_preimage(line), line.get("slot"))
             if asked[line["key"]][0].hex() != line["digest"]:
@@ -2128,6 +2150,7 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
                 yield claim, "%s: %s: %s" % (claim, where, what)
             for used in signer.nonces_of(line) + ([] if slot is None else [slot]):
                 uses[used, digest] = where
+    yield from member_nonces_unique(archive, terms, "nonce-unique", lambda key: key in requested)
     report.signed = ((where, (terms["public_key"], used), digest)
                      for (used, digest), where in uses.items())
     report.count("signatures that verify under the test key", valid)
@@ -2214,6 +2237,8 @@ def mined_transactions(archive: Archive, report: Report) -> Iterator[Transaction
             raise ValueError("the block does not continue the block before it")
         if height == 0 and block.hash != REGTEST_GENESIS:
             raise ValueError("block 0 is not the genesis block of regtest")
+        if block.defect():
+            raise ValueError("the block " + block.defect())
         report.count("blocks from the genesis block on")
         tip = block.hash
         yield from block.transactions

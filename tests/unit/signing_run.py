@@ -60,6 +60,13 @@ def fault(parts, at_ms, down_ms=500, signal="SIGKILL", probe=None, recover=None)
             "recover": recover or ("continue" if signal == "SIGSTOP" else "restart")}
 
 
+def sessions(*uses):
+    """Lines of state/sessions.ndjson: one session for each member, key and nonce."""
+    return [{"record": "member", "t_us": 0, "session": number, "member": member, "rounds": ["sign"],
+             "first_us": 0, "last_us": 0, "sent": True, "nonces": [nonce],
+             **({"key": key} if key else {})} for number, (member, key, nonce) in enumerate(uses)]
+
+
 class SigningRun:
     def __init__(self, faults=(), scheme="bip340", members=3, threshold=2, supervised=False,
                  **signing):
@@ -71,7 +78,7 @@ class SigningRun:
         self.returns_within_ms, self.tap_records = None, []
         self.stalls, self.holds, self.earlier = [], [], []  # (cause, from, until) in ms; lines
         self.keys = {}  # further ones of the experiment
-        self.tags = []
+        self.tags, self.sessions = [], []
         self.ports = [PROXY_PORT]  # of `urls`; a request's `endpoint` is an index into them
         for at_ms in range(LOAD_MS + 50, DRAIN_MS, 250):
             self.ask(at_ms, result="signed" if self.can_sign(at_ms) else "error")
@@ -124,10 +131,12 @@ class SigningRun:
         given = {name: value for name, value in self.signing.items() if value}
         objectives = {name: given.pop(name) for name in ("outage_ms", "p99_ms", "success_percent")
                       if name in given}
+        quorum = {"parts": self.members, "threshold": self.threshold}
+        quorum.update({"nonce_field": given.pop("nonce_field")} if "nonce_field" in given else {})
         body = {"digest": "{digest_hex}"}
         body.update({"slot": "{slot}"} if self.signing["conflicting_slots"] else {})
         signing = {"scheme": self.scheme, "test_key": public_key(self.scheme).hex(), **given,
-                   "quorum": {"parts": self.members, "threshold": self.threshold},
+                   "quorum": quorum,
                    "request": {"urls": ["http://localhost:%d/sign" % port for port in self.ports],
                                "body": body, "signature": "/signature"},
                    "objectives": objectives}
@@ -245,6 +254,8 @@ class SigningRun:
             files["state/parts.ndjson"] = counted("parts", self.part_records)
         if self.earlier:
             files["state/earlier-signatures.ndjson"] = counted("signatures", self.earlier)
+        if self.sessions:
+            files["state/sessions.ndjson"] = counted("sessions", self.sessions)
         return files
 
 

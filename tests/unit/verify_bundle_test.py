@@ -663,12 +663,11 @@ class Records(Bundles):
 
     def test_a_block_without_work_and_one_with_a_transaction_twice(self):
         raw = bytearray.fromhex(self.forger().lines("state/chain.ndjson")[5]["hex"])
-        block = auditor.Block(bytes(raw))
-        self.assertEqual(block.defect(), "")
+        self.assertEqual(auditor.Block(bytes(raw)).defect(), "")
         while auditor.sha256d(raw[:80])[-1] < 0x80:
             raw[76] += 1
-        with self.assertRaisesRegex(ValueError, "the block has a hash above its target"):
-            auditor.Block(bytes(raw))
+        self.assertEqual(auditor.Block(bytes(raw)).defect(), "has a hash above its target")
+        block = auditor.Block(bytes(raw))
         block.transactions.append(block.transactions[-1])
         self.assertEqual(block.defect(), "holds a transaction twice")
         with self.assertRaisesRegex(ValueError, "the block is empty or has extra bytes"):

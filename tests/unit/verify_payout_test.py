@@ -12,11 +12,12 @@ import unittest
 
 import verify_bundle_test
 import verify_rules_test
+from signing_run import sessions
 from verify_bundle_test import auditor
 
-PAYMENTS = "state/payments.ndjson"
+PAYMENTS, SESSIONS = "state/payments.ndjson", "state/sessions.ndjson"
 FIRST, LAST = "a" * 32, "c" * 32
-SAFETY_FINDINGS = ("earlier-order-paid", "transaction-nonce-reused")
+SAFETY_FINDINGS = ("earlier-order-paid", "transaction-nonce-reused", "member-nonce-reused")
 SECOND = 1_000_000
 
 
@@ -149,6 +150,24 @@ class Accounts(verify_rules_test.Verifiers):
         self.gives("pass")
         self.change({"s": "02" * 32}, record="signature")
         self.gives("fail", "transaction-nonce-reused")
+
+    def test_a_member_s_nonce_in_the_sessions_of_two_orders(self):
+        def use(*keys):
+            lines = sessions(*(("payout", key, "aa") for key in keys))
+            self.run_of.put(SESSIONS, [
+                {"format": "roulette-sessions", "version": 1}, *lines,
+                {"record": "end", "t_us": 0, "records": len(lines)}])
+        self.set_key("quorum: {parts: [payout], threshold: 1, nonce_field: point}",
+                     quorum={"members": ["payout"], "threshold": 1, "outage_ms": 10_000,
+                             "nonce_field": "point"})
+        self.run_of.json("journal.json", lambda journal: journal["records"].update({SESSIONS: ""}))
+        use(FIRST, FIRST, "", "unknown")
+        claims = json.loads(self.verdict_on(self.run_of))["claims"]
+        self.assertIn(("member-nonces-unique", "shown"),
+                      [(one["id"], one["state"]) for one in claims])
+        self.assertEqual(self.judged(self.run_of.remade().tar())[0], 0)  # with its stated pass
+        use(FIRST, LAST)
+        self.gives("fail", "member-nonce-reused")
 
 
 class Series(unittest.TestCase):

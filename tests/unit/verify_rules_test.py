@@ -10,6 +10,7 @@ import hashlib
 import json
 import lzma
 import pathlib
+import shutil
 import subprocess
 import sys
 import unittest
@@ -84,6 +85,7 @@ class Payouts(Verifiers):
 
     def verdict_on(self, forger):
         folder = pathlib.Path(self.folder.name) / "records" / forger.run
+        shutil.rmtree(folder, ignore_errors=True)  # an earlier test may have had more files
         for name, data in forger.remade().files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_bytes(data)

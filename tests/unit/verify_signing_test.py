@@ -16,7 +16,8 @@ import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from signing_run import DRAIN_MS, SETTLE_MS, SigningRun, auditor, fault, sign, write  # noqa: E402
+from signing_run import (DRAIN_MS, SETTLE_MS, SigningRun, auditor, fault, sessions,  # noqa: E402
+                         sign, write)
 from verify_bundle_test import Forger, verified  # noqa: E402
 
 ROULETTE = ""
@@ -612,6 +613,30 @@ class Bundles(Judged):
         done = self.tool("verify", path)
         self.assertEqual((done.returncode, "PASS NOT CONFIRMED" in done.stdout), (2, True),
                          done.stdout + done.stderr)
+
+    def test_no_pass_hides_a_member_s_nonce_in_the_sessions_of_two_digests(self):
+        self.assertEqual(self.tool("key", "new").returncode, 0)
+        run = killed(protocol="frost", nonce_field="commitment")
+        run.sessions = sessions(("m1", "k1", "aa"), ("m1", "k1", "aa"), ("m1", "", "aa"),
+                                ("m1", "unknown", "aa"), ("m2", "k2", "bb"))
+        run.sessions.append({"record": "limit", "t_us": 0})
+        self.passes(run, "nonce-unique")
+        passed = self.verdict
+        run.sessions[4]["nonces"].append("aa")
+        self.fails(run, "member-nonce-reused")
+        failed = self.bundle()
+        self.both(failed, True)
+        for rules, wording, due, said in ((4, 6, 2, "PASS NOT CONFIRMED"),
+                                          (passed["rules"], passed["wording"], 1, "NOT AUTHENTIC")):
+            forger, path = Forger(failed), self.scratch / "forged.tar"
+            stated = {**passed, "rules": rules, "wording": wording}
+            forger.files["verdict.json"] = (json.dumps(stated, indent=2) + "\n").encode()
+            path.write_bytes(forger.remade(views=wording).tar())
+            done = self.tool("verify", path)
+            for code, out in (verified(path), (done.returncode, done.stdout + done.stderr)):
+                self.assertEqual((code, said in out), (due, True), out)
+        del run.signing["nonce_field"]
+        self.passes(run)
 
     def test_a_fault_that_the_verifiers_lack_is_refused_by_name(self):
         self.assertEqual(self.tool("key", "new").returncode, 0)

@@ -170,9 +170,6 @@ class Block:
         self.transactions = [Transaction(reader) for _ in range(reader.compact())]
         if reader.at != len(data) or not self.transactions:
             raise ValueError("the block is empty or has extra bytes")
-        defect = self.defect()
-        if defect:
-            raise ValueError("the block " + defect)
 
     def defect(self) -> str:
         txids = [tx.hash for tx in self.transactions]

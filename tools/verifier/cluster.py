@@ -97,6 +97,8 @@ def mined_transactions(archive: Archive, report: Report) -> Iterator[Transaction
             raise ValueError("the block does not continue the block before it")
         if height == 0 and block.hash != REGTEST_GENESIS:
             raise ValueError("block 0 is not the genesis block of regtest")
+        if block.defect():
+            raise ValueError("the block " + block.defect())
         report.count("blocks from the genesis block on")
         tip = block.hash
         yield from block.transactions

@@ -1,6 +1,6 @@
 """What the records of every run have: their digests, their ends, and the clients' requests."""
 import re
-from typing import Iterator, Tuple
+from typing import Callable, Iterator, Tuple
 
 from .archive import Archive, is_dropping
 from .findings import Unreadable
@@ -10,6 +10,7 @@ from .scratch import Table
 
 Violation = Tuple[str, str]  # the claim, and a line that says what violates it
 GETS = ("poll", "resolve")
+SESSIONS_RECORD = "state/sessions.ndjson"  # only with a tap at a member of a quorum
 
 
 def check_journal(archive: Archive) -> None:
@@ -72,6 +73,21 @@ def history(archive: Archive) -> Iterator[Record]:
             raise ValueError("unknown type " + kind)
     if stated != (len(keys), len(requests)) or outcomes != len(requests):
         raise ValueError("the counts in its end record do not match its contents")
+
+
+def member_nonces_unique(archive: Archive, quorum: Record, claim: str,
+                         is_requested: Callable[[str], bool]) -> Iterator[Violation]:
+    """No nonce is in the sessions of two requested keys. A session's first line has its key."""
+    if not quorum.get("nonce_field") or SESSIONS_RECORD not in archive.files:
+        return
+    first: Table[str, str] = Table()  # the key, by nonce
+    session, key = None, ""
+    for line in counted_records(archive, SESSIONS_RECORD, "roulette-sessions"):
+        if line["record"] != "limit" and line["session"] != session:
+            session, key = integer(line, "session"), line.get("key", "")
+        for nonce in line.get("nonces", []):
+            if is_requested(key) and first.setdefault(nonce, key) != key:
+                yield claim, "%s: %s: member-nonce-reused" % (claim, archive.where)
 
 
 def big_amount(record: Record, name: str) -> int:

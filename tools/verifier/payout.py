@@ -10,7 +10,7 @@ from .bitcoin import Block, Transaction, parse_transaction, script_of_address
 from .curves import N
 from .earlier_orders import OrderBook, OwedOrder, RunPayments
 from .findings import MISREAD
-from .history import GETS, Violation, big_amount, counted_records, history
+from .history import GETS, Violation, big_amount, counted_records, history, member_nonces_unique
 from .record_fields import Record, integer, text
 from .report import Report
 from .scratch import Table
@@ -97,6 +97,8 @@ class Payouts:
 
     def take_block(self, block: Block) -> Tuple[str, str]:
         """Returns its parent's hash and its own, as take_listed() does."""
+        if block.defect():
+            raise ValueError("the block " + block.defect())
         for tx in block.transactions:
             self.take_signatures(tx)
             for amount, script in tx.outputs:
@@ -189,6 +191,10 @@ def payout_violations(archive: Archive, terms: Record, report: Report) -> Iterat
     for r, s in run.signatures:  # a nonce, a key and a hash fix s
         if run.earlier_signatures.setdefault(r, s) != s:
             yield "nonce-unique", "transaction-nonce-reused: %064x" % r
+    # The judge decides no claim about a run with an order that is too small.
+    if "quorum" in terms and all(order.amount > 2 * run.fee for order in run.orders.values()):
+        yield from member_nonces_unique(archive, terms["quorum"], "member-nonces-unique",
+                                        lambda key: run.refused.get(key) is False)
     report.payments = run.for_series()
     report.count("payments of the system under test", len(run.orders))
     report.count("blocks of its chain", run.tip[0] - run.start[0])

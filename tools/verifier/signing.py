@@ -8,7 +8,7 @@ from .bip340_ecdsa import Curve
 from .curves import N, P256, SECP256K1, WINDOW, Affine, Jacobian, compress, decompress, window_for
 from .ed25519 import ed25519_verify
 from .hashes import tagged_hash
-from .history import GETS, Violation, counted_records, history
+from .history import GETS, Violation, counted_records, history, member_nonces_unique
 from .real_messages import hex_list, is_bound, message_input
 from .record_fields import Record, text
 from .report import Report
@@ -135,7 +135,10 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
     signer, valid = Signer(archive, terms), 0
     asked: Table[str, Tuple[bytes, Optional[int]]] = Table()  # the digest and the slot of each key
     uses: Table[Tuple[object, bytes], str] = Table()  # where a nonce or slot signed a digest
+    requested: Table[str, None] = Table()
     for line in history(archive):
+        if line["type"] != "key":
+            requested.add(line["key"])
         if line["type"] == "key":
             asked[line["key"]] = (digest_of_preimage(line), line.get("slot"))
             if asked[line["key"]][0].hex() != line["digest"]:
@@ -152,6 +155,7 @@ def signing_violations(archive: Archive, terms: Record, report: Report) -> Itera
                 yield claim, "%s: %s: %s" % (claim, where, what)
             for used in signer.nonces_of(line) + ([] if slot is None else [slot]):
                 uses[used, digest] = where
+    yield from member_nonces_unique(archive, terms, "nonce-unique", lambda key: key in requested)
     report.signed = ((where, (terms["public_key"], used), digest)
                      for (used, digest), where in uses.items())
     report.count("signatures that verify under the test key", valid)
