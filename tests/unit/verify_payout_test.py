@@ -165,7 +165,7 @@ class Accounts(verify_rules_test.Verifiers):
         claims = json.loads(self.verdict_on(self.run_of))["claims"]
         self.assertIn(("member-nonces-unique", "shown"),
                       [(one["id"], one["state"]) for one in claims])
-        self.assertEqual(self.judged(self.run_of.remade().tar())[0], 0)  # with its stated pass
+        self.gives("pass")
         use(FIRST, LAST)
         self.gives("fail", "member-nonce-reused")
 

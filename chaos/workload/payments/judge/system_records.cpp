@@ -7,6 +7,7 @@
 #include "chaos/base/files/record_file.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/record/session_lines.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/judge/listed_chain.h"
@@ -181,6 +182,15 @@ void read_node_facts(const std::string& run_dir, SystemHistory& history, Payment
                            });
 }
 
+// Only the quorum's rules look at its lines (chaos/judge/quorum_claims.h).
+void list_sessions(const std::string& run_dir, SystemHistory& history) {
+  if (!history.plan().quorum || !files::record_exists(run_dir + "/" + record::kSessionsRecord.path))
+    return;
+  judge::read_counted_file(
+      run_dir, record::kSessionsRecord, history,
+      [](judge::Fields& /*fields*/, const std::string& /*record*/, std::int64_t /*t_us*/) {});
+}
+
 void take_operations(const SystemHistory& history, Payments& out) {
   scratch::Index<scratch::Text, const judge::RecordedKey*> orders;
   for (const judge::RecordedKey& key : history.keys) {
@@ -245,6 +255,7 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
   read_blocks(run_dir, history, out);
   read_statuses(run_dir, history, out);
   read_node_facts(run_dir, history, out);
+  list_sessions(run_dir, history);
   read_customers(run_dir, history);
   judge::read_taps(run_dir, history);
   judge::read_part_records(run_dir, history);
