@@ -394,8 +394,8 @@ void Run::tick() {
       probes > 0 ? subject_->return_limit() * probes : seconds(waits ? settings_.overtime_s : 0);
   const Duration length = seconds(e_.workload.duration_s) + overtime;
   // A probe's length is not known before, so it may leave no time to watch its recovery.
-  const bool watches = has_probed_ && probes == 0 && workload_->needs_more_load();
-  if (stopped_ || (load_time(now) >= length && !watches)) return folder_->loop().stop();
+  const auto watches = [&] { return has_probed_ && probes == 0 && workload_->needs_more_load(); };
+  if (stopped_ || (load_time(now) >= length && !watches())) return folder_->loop().stop();
   tick_->arm(now + kTick);
 }
 

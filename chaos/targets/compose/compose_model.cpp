@@ -145,6 +145,9 @@ Result<json> private_model(json model, const std::string& project, const Compose
                        "remove that key, or list the service under `compose.without`"};
     service.erase("profiles");  // the model has only those that were chosen
     service.erase("logging");   // the engine would send its output to the user's log server
+    // Its ports show that a service is not a set-up job.
+    if (service.contains("ports") && member_or_null(service, "restart") == "no")
+      service["expose"].push_back(member_or_null(service.at("ports").front(), "target"));
     if (!plan.publish) service.erase("ports");
     release_container_name(service);
     stay_stopped(service);

@@ -60,7 +60,7 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
   // Half of the queue stays free for the slots of a fault.
   if (queue_.size() >= kMostQueued / 2) return;
   enqueue(slot, (endpoint + 1) % endpoints_.size());
-  // The next endpoint may be a standby, and new slots wait only after a first refusal.
+  // The next endpoint may be a standby, whose errors would end the asking before a first refusal.
   if (!has_refused_ && endpoints_.size() > 1) enqueue(slot, endpoint);
 }
 

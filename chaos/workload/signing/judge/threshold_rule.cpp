@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/experiment/tap_plan.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/strings.h"
 
@@ -106,10 +107,14 @@ std::vector<std::int64_t> returns_of_members(const SigningHistory& history) {
   return out;
 }
 
-std::set<std::string> members_in_sessions(const SigningHistory& history) {
+// Empty if the taps saw no session at all.
+std::set<std::string> members_with_taps(const SigningHistory& history) {
   std::set<std::string> out;
-  for (const Session& session : history.sessions) {
-    for (const SessionMember& one : session.members) out.insert(one.member);
+  if (history.sessions.empty()) return out;
+  const experiment::SystemPlan& system = *history.experiment.system;
+  for (const experiment::TapPlan& tap : system.taps) {
+    const experiment::TapEnds ends = experiment::members_at(system, tap);
+    out.insert({ends.client, ends.server});
   }
   return out;
 }
@@ -281,12 +286,12 @@ class ThresholdCheck {
     return has_controls(shortage, request.coordinator.str()) ? Reach::Evidence : Reach::NoControl;
   }
 
-  // A gateway may have the same words, so the sessions decide for the members that have any.
+  // A gateway may have the same words, so the sessions decide for the members with a tap.
   [[nodiscard]] bool has_member_error(const Shortage& shortage, const SignRequest& request) const {
     const std::string& text = history_.plan().member_error;
     return !text.empty() && request.problem.str().find(text) != std::string::npos &&
            !std::ranges::all_of(shortage.running, [this](const std::string& one) {
-             return in_sessions_.contains(one);
+             return tapped_.contains(one);
            });
   }
 
@@ -356,7 +361,7 @@ class ThresholdCheck {
   const std::int64_t first_fault_us_ = first_fault_us(history_);
   const std::map<std::string, MemberNames> direct_ = direct_endpoints(judged_);
   const std::vector<std::int64_t> returns_us_ = returns_of_members(history_);
-  const std::set<std::string> in_sessions_ = members_in_sessions(history_);
+  const std::set<std::string> tapped_ = members_with_taps(history_);
   std::vector<std::int64_t> evidence_us_, idle_us_;
   std::map<std::int64_t, Reach> reaches_;  // the furthest, by the start of a stretch
   std::set<std::string> with_dead_peers_, with_silent_peers_;  // the members that declined
