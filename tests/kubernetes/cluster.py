@@ -190,7 +190,7 @@ class ClusterTest(unittest.TestCase):
                 [*program("bitcoind"), "-regtest", f"-datadir={data}", "-listen=0",
                  f"-rpcport={port}", "-rpcbind=127.0.0.1", f"-rpcbind={host}",
                  "-rpcallowip=10.0.0.0/8", "-fallbackfee=0.0001",
-                 "-rejectparasites=0"],  # or Knots refuses a lock time of 21
+                 "-corepolicy"],  # or Knots refuses a lock time of 21
                 stdout=log, stderr=log)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)

@@ -101,8 +101,8 @@ class Stack(cluster.ClusterTest):
         self.install("node", self.restricted(
             ["/opt/bitcoin/bin/bitcoind", "-regtest", "-datadir=/data", "-listen=0", "-txindex",
              "-fallbackfee=0.0001", "-rpcbind=0.0.0.0", "-rpcallowip=10.0.0.0/8",
-             f"-rpcauth=shop:salt${hashed}"], mounts, **probe(tcpSocket={"port": 18443})),
-            kind="StatefulSet")
+             "-corepolicy", f"-rpcauth=shop:salt${hashed}"], mounts,
+            **probe(tcpSocket={"port": 18443})), kind="StatefulSet")
         self.node = NodeRpc("http://" + self.service(f"{RELEASE}-node", 18443),
                             self.shared / "node/regtest/.cookie")
 

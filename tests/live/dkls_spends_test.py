@@ -62,7 +62,7 @@ def main() -> None:
     [port] = free_ports(1)
     process = subprocess.Popen(
         [*program("bitcoind"), "-regtest", f"-datadir={folder}", "-listen=0", "-connect=0",
-         "-dnsseed=0", "-disablewallet", f"-rpcport={port}", "-printtoconsole=0"])
+         "-dnsseed=0", "-disablewallet", "-corepolicy", f"-rpcport={port}", "-printtoconsole=0"])
     try:
         node = NodeRpc(f"http://127.0.0.1:{port}", folder / "regtest/.cookie")
         wait_for(lambda: answers(node), 30, "the node answers")

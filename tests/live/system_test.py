@@ -54,7 +54,7 @@ class Payout(unittest.TestCase):
                  f"-rpcport={self.rpc_port}", "-fallbackfee=0.0001", "-printtoconsole=1",
                  "-keypool=1",  # deriving the default 8,000 keys is half of the node's start
                  # Knots refuses a lock time of 21, which its wallet may draw up to height 120.
-                 "-rejectparasites=0",
+                 "-corepolicy",
                  *getattr(self, "node_flags", [])], stdout=log, stderr=log)
         self.addCleanup(self.end_node)
         self.node = NodeRpc(f"http://127.0.0.1:{self.rpc_port}",

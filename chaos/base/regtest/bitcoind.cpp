@@ -42,6 +42,13 @@ Result<std::vector<std::string>> find_bitcoind(const std::string& configured) {
   return find_outside_program("bitcoind", configured, is_bitcoind);
 }
 
+// Knots refuses some ordinary payments, such as one with a lock time of 21. Core exits on the flag.
+std::vector<std::string> with_core_policy(std::vector<std::string> bitcoind) {
+  if (version_line(bitcoind).find("Knots") != std::string::npos)
+    bitcoind.emplace_back("-corepolicy");
+  return bitcoind;
+}
+
 Status check_node_version(const std::string& configured) {
   const auto bitcoind = find_bitcoind(configured);
   if (!bitcoind) return bitcoind.error();

@@ -24,6 +24,8 @@ inline constexpr NodeVersion kOldestOfTwoNodes{28, 0, 0};
 
 // Its words. `configured` is the value of --bitcoind, or empty.
 [[nodiscard]] Result<std::vector<std::string>> find_bitcoind(const std::string& configured);
+// Those words, with the flag that gives Bitcoin Knots the relay policy of Bitcoin Core.
+[[nodiscard]] std::vector<std::string> with_core_policy(std::vector<std::string> bitcoind);
 // Preflight if that bitcoind is missing or too old.
 [[nodiscard]] Status check_node_version(const std::string& configured);
 

@@ -214,7 +214,7 @@ Result<int> node_command(const NodeOptions& options) {
     if (!(std::ofstream(funded) << "its wallet has coins\n"))
       return Error{ErrorKind::Preflight, funded.string() + " cannot be written"};
   }
-  std::vector<std::string> words = words_of(*found, folder, options.port);
+  std::vector<std::string> words = words_of(with_core_policy(*found), folder, options.port);
   fs::path cookie = folder / "regtest/.cookie";
   if (!options.cookie.empty()) {
     cookie = fs::absolute(with_home(options.cookie), error);

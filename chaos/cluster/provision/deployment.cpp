@@ -125,8 +125,9 @@ class Carrier {
              &size) == nullptr)
       return Error{ErrorKind::Internal, "HMAC"};
     node_login_ = std::string(kRpcUser) + ":" + word;
+    // For Bitcoin Knots. Bitcoin Core ignores a key in its file that it does not know.
     node_configuration_ =
-        "rpcauth=" + std::string(kRpcUser) + ":" + grain + "$" + to_hex(mac) + "\n";
+        "corepolicy=1\nrpcauth=" + std::string(kRpcUser) + ":" + grain + "$" + to_hex(mac) + "\n";
     return {};
   }
 

@@ -1,6 +1,7 @@
 // Writing a cluster's files: see cluster_files.h.
 #include "chaos/cluster/target/cluster_files.h"
 
+#include "chaos/base/regtest/bitcoind.h"
 #include "chaos/cluster/target/ceremony.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/cluster/target/export.h"
@@ -712,6 +713,7 @@ class Maker {
     for (std::uint16_t i = 0; i < plan_.nodes; ++i) {
       const ProcessName name{Role::Bitcoind, i};
       std::vector<std::string> argv = binaries_.bitcoind;
+      if (hosts_ == nullptr) argv = regtest::with_core_policy(std::move(argv));
       for (const std::string& flag :
            {std::string("-regtest"), "-datadir=" + data_of(name),
             std::string("-server=1"), std::string("-dnsseed=0"), std::string("-fixedseeds=0"),

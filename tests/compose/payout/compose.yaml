@@ -37,7 +37,7 @@ services:
     <<: *service
     container_name: regtest-node
     volumes: [/usr:/usr:ro, "${BITCOIN:?}:/opt/bitcoin:ro", node:/data]
-    command: [/opt/bitcoin/bin/bitcoind, -regtest, -datadir=/data, -listen=0, -txindex,
+    command: [/opt/bitcoin/bin/bitcoind, -regtest, -datadir=/data, -listen=0, -txindex, -corepolicy,
               -fallbackfee=0.0001, -rpcbind=0.0.0.0, -rpcallowip=0.0.0.0/0, -rpcuser=shop,
               "-rpcpassword=${NODE_PASSWORD:-not-a-secret}"]
     networks: [chain]
