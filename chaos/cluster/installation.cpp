@@ -110,10 +110,10 @@ cli::PlugInVersions versions() {
 #else
   const std::size_t bugs = 0;
 #endif
-  const std::string frost(crypto::frost_scheme().facts().version);
+  const std::string frost(crypto::frost_scheme().facts().standard);
   json out{{"scheme", frost}, {"mutants", bugs}};
   for (const crypto::SchemeKind& kind : crypto::all_schemes())
-    out["schemes"][std::string(kind.facts().name)] = kind.facts().version;
+    out["schemes"][std::string(kind.facts().name)] = kind.facts().standard;
   return {out.dump(), "schemes: " + crypto::scheme_names() + " (frost: " + frost +
                           ")\nmutants: " + (bugs == 0 ? "none" : std::to_string(bugs)) + "\n"};
 }

@@ -108,6 +108,7 @@ class EventReader {
                                              "journal_checked",
                                              "blamed",
                                              "node_chosen",
+                                             "peer_incompatible",
                                              "tokens_changed",
                                              "tokens_refused",
                                              "took_over",

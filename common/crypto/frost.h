@@ -1,5 +1,5 @@
-// BIP 445 FROST signing for BIP 340 (draft 0.12): nonces, sessions, shares, aggregation, tweaks,
-// blame.
+// BIP 445 FROST signing for BIP 340 (version 0.14.1): nonces, sessions, shares, aggregation,
+// tweaks, blame.
 //
 // Invariant: a secret nonce makes at most one share: sign() takes it away before the first thing
 // that can fail, and it is erased on every path. A share leaves sign() only for a session whose
@@ -28,8 +28,10 @@
 
 namespace roulette::crypto::frost {
 
-// In the scheme's domain string and environment.json, for the draft may still move.
+// Names the keys, not the signing algorithm. It cannot change: stored shares and journals are bound
+// to a group's id, which hashes it.
 inline constexpr std::string_view kSchemeVersion = "BIP 445 draft 0.12";
+inline constexpr std::string_view kStandard = "BIP 445 0.14.1";
 inline constexpr std::uint16_t kMaxParticipants = 128;
 
 using PubShare33 = PubKey33;
@@ -113,6 +115,8 @@ class TweakContext {
   [[nodiscard]] XOnly output_key() const { return q_.x(); }  // what signatures verify under
   [[nodiscard]] const Point& q() const { return q_; }
   [[nodiscard]] bool gacc_negative() const { return gacc_negative_; }
+  // g * gacc is -1, with g = -1 for an odd Q: signers then sign with their negated shares.
+  [[nodiscard]] bool negates_shares() const { return q_.odd() != gacc_negative_; }
   [[nodiscard]] const ByteArray<32>& tacc() const { return tacc_; }
 
  private:
@@ -178,7 +182,9 @@ struct InvalidPubNonce {
   std::size_t index = 0;
   PubNonce proof{};
 };
-[[nodiscard]] std::variant<AggNonce, InvalidPubNonce> nonce_agg(std::span<const PubNonce> nonces);
+// An empty list is an Error.
+[[nodiscard]] Result<std::variant<AggNonce, InvalidPubNonce>> nonce_agg(
+    std::span<const PubNonce> nonces);
 
 // --- Signer sets and sessions --------------------------------------------------------------------
 

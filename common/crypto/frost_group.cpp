@@ -208,6 +208,8 @@ Result<Quorum> Quorum::create_listed(std::uint16_t n, std::uint16_t t, const Twe
   if (const Status shape = check_shape(n, t); !shape) return shape.error();
   if (const Status checked = check_ids(n, t, ids); !checked) return checked.error();
   if (shares.size() != ids.size()) return refused("each signer needs exactly one public share");
+  // Before sorting, so that an error names the position in the caller's list.
+  if (const auto listed = parse_shares(shares); !listed) return listed.error();
   std::vector<std::pair<SignerId, PubShare33>> pairs;
   for (std::size_t i = 0; i < ids.size(); ++i) pairs.emplace_back(ids[i], shares[i]);
   std::sort(pairs.begin(), pairs.end());
@@ -219,14 +221,13 @@ Result<Quorum> Quorum::create_listed(std::uint16_t n, std::uint16_t t, const Twe
     sorted_shares.push_back(share);
     xs.push_back(evaluation_point(id));
   }
-  Result<std::vector<Point>> points = parse_shares(sorted_shares);
-  if (!points) return points.error();
-  const std::optional<Point> interpolated = interpolate(0, xs, *points);
+  std::vector<Point> points = parse_shares(sorted_shares).value();
+  const std::optional<Point> interpolated = interpolate(0, xs, points);
   if (!interpolated) return corrupt("the public shares interpolate to infinity");
   if (interpolated->serialize() != key.threshold_key()) {
     return corrupt("the public shares do not interpolate to the threshold public key");
   }
-  return assemble(key, std::move(sorted_ids), std::move(sorted_shares), std::move(*points));
+  return assemble(key, std::move(sorted_ids), std::move(sorted_shares), std::move(points));
 }
 
 Quorum Quorum::assemble(const TweakContext& key, std::vector<SignerId> ids,
@@ -244,8 +245,7 @@ Quorum Quorum::assemble(const TweakContext& key, std::vector<SignerId> ids,
 
 Scalar Quorum::Data::coefficient(std::size_t index) const {
   const Scalar lambda = lagrange_at(0, xs, index);
-  // d = g * gacc * s_i with g = -1 for an odd Q (BIP 445, Sign).
-  return key.q().odd() != key.gacc_negative() ? crypto::negate(lambda) : lambda;
+  return key.negates_shares() ? crypto::negate(lambda) : lambda;
 }
 
 const std::vector<SignerId>& Quorum::ids() const {

@@ -137,16 +137,18 @@ Result<SecNonce> nonce_gen(EntropySource& entropy, const NonceInput& input) {
   return nonce_gen(std::move(random), input);
 }
 
-std::variant<AggNonce, InvalidPubNonce> nonce_agg(std::span<const PubNonce> nonces) {
+Result<std::variant<AggNonce, InvalidPubNonce>> nonce_agg(std::span<const PubNonce> nonces) {
+  using Outcome = std::variant<AggNonce, InvalidPubNonce>;
+  if (nonces.empty()) return Error{ErrorKind::Refused, "the list of nonces is empty"};
   std::vector<Point> first;
   std::vector<Point> second;
   for (std::size_t i = 0; i < nonces.size(); ++i) {
     const auto points = parse_nonce(nonces[i]);
-    if (!points) return InvalidPubNonce{i, nonces[i]};
+    if (!points) return Outcome(InvalidPubNonce{i, nonces[i]});
     first.push_back(points->first);
     second.push_back(points->second);
   }
-  return encode_aggregate(sum(first), sum(second));
+  return Outcome(encode_aggregate(sum(first), sum(second)));
 }
 
 }  // namespace roulette::crypto::frost

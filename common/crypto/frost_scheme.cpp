@@ -21,9 +21,12 @@ namespace {
 struct Bip445 {
   using Session = frost::Session;
   static const Scheme& scheme() { return frost_scheme(); }
-  static constexpr SchemeFacts kFacts{"frost", frost::kSchemeVersion, SignerForm::AnyThreshold,
-                                      sizeof(frost::PubNonce), sizeof(frost::PartialSig),
-                                      sizeof(Signature)};
+  static constexpr SchemeFacts kFacts{.name = "frost",
+                                      .version = frost::kSchemeVersion,
+                                      .nonce_size = sizeof(frost::PubNonce),
+                                      .share_size = sizeof(frost::PartialSig),
+                                      .signature_size = sizeof(Signature),
+                                      .standard = frost::kStandard};
   static auto sign(frost::SecNonce&& nonce, const frost::SecretShare& share,
                    const Session& session, frost::SelfCheck check) {
     return frost::sign(std::move(nonce), share, session, check);

@@ -32,14 +32,15 @@ Half parse_half(const std::uint8_t* bytes) {
   return {point.has_value(), point};
 }
 
-// b = H("BIP0445/noncecoef", u || ids || aggnonce || x(Q) || m)
+// b = H("BIP0445/noncecoef", u || ids || aggnonce || x(Q) || [g gacc = -1] || m)
 Scalar nonce_coefficient(const Quorum::Data& quorum, const AggNonce& aggnonce, ByteSpan message) {
   static const Tag tag("BIP0445/noncecoef");
   Bytes input;
-  input.reserve(quorum.binding_prefix.size() + aggnonce.size() + 32 + message.size());
+  input.reserve(quorum.binding_prefix.size() + aggnonce.size() + 33 + message.size());
   append(input, quorum.binding_prefix);
   append(input, aggnonce);
   append(input, quorum.output_key);
+  input.push_back(quorum.key.negates_shares() ? 1 : 0);
   append(input, message);
   Scalar b = tagged_hash(tag, input);
   reduce_mod_order(b);

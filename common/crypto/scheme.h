@@ -62,6 +62,8 @@ struct SchemeFacts {
   SignatureForm signatures = SignatureForm::Bip340;  // what the network verifies them as
   // Its signers exchange messages within a session, and issue no nonces before (dkls_scheme.h).
   bool interactive = false;
+  // What it implements today, for people. `version` stays, because stored keys are bound to it.
+  std::string_view standard = version;
 
   // How many of its signers' nonces a message takes from each.
   [[nodiscard]] std::size_t nonces_for(std::size_t messages) const {

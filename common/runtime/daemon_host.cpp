@@ -15,6 +15,10 @@ namespace {
 constexpr Duration kTick = seconds(1);              // `limits` events (docs/reference/records.md)
 constexpr Duration kFlushPoll = microseconds(500);  // while draining: has the kernel taken it all?
 
+std::string protocol_text(std::uint16_t major, std::uint16_t minor) {
+  return std::to_string(major) + "." + std::to_string(minor);
+}
+
 }  // namespace
 
 DaemonHost::DaemonHost(DaemonProcess& process, const DaemonSettings& settings)
@@ -113,15 +117,28 @@ void DaemonHost::on_frame(ConnectionId id, ByteSpan payload) {
 }
 
 void DaemonHost::on_hello(ConnectionId id, Peer& peer, const wire::Hello& hello) {
-  std::string wrong = objection(peer.name, hello);
-  if (peer.greeted) wrong = "second greeting";
-  if (hello.name != peer.name) wrong = "the greeting's name is not the certificate's";
-  if (hello.major != wire::kProtocolMajor)
-    wrong = "protocol version " + std::to_string(hello.major) + ", this " +
-            role_name(settings_.name.role) + " speaks " + std::to_string(wire::kProtocolMajor);
-  if (!wrong.empty()) return close(id, "greeting", wrong);
+  if (peer.greeted) return close(id, "greeting", "second greeting");
+  if (hello.name != peer.name)
+    return close(id, "greeting", "the greeting's name is not the certificate's");
+  if (hello.major != wire::kProtocolMajor) return refuse_version(id, hello);
+  incompatible_.erase(peer.name);
   peer.greeted = true;
   hear(wire::PeerConnected{id, peer.name, hello.boot});
+}
+
+// The two connect again until one is upgraded, so only the first refusal is logged.
+void DaemonHost::refuse_version(ConnectionId id, const wire::Hello& hello) {
+  const std::string version = protocol_text(hello.major, hello.minor);
+  if (std::exchange(incompatible_[hello.name], version) != version) {
+    process_.say("refusing " + hello.name.text() + ": it speaks protocol " + version +
+                 ", and this " + role_name(settings_.name.role) + " speaks " +
+                 protocol_text(wire::kProtocolMajor, wire::kProtocolMinor) +
+                 "; upgrade the older one (docs/cluster/deploying.md#upgrade)");
+    log().write("peer_incompatible",
+                EventFields().add("peer", hello.name.text()).add("protocol", version));
+  }
+  metrics().dropped("greeting");
+  transport_->close(id, "protocol " + version);
 }
 
 void DaemonHost::on_lost(ConnectionId id) {
@@ -255,6 +272,9 @@ void DaemonHost::answer_probe(const HttpRequest& request, const HttpResponder& r
   if (!ready) append_json_string(reasons, why_not_ready_);
   EventFields fields;
   fields.add("ready", ready).add_json("reasons", "[" + reasons + "]");
+  EventFields incompatible;
+  for (const auto& [name, version] : incompatible_) incompatible.add(name.text(), version);
+  if (!incompatible_.empty()) fields.add_json("incompatible", incompatible.object());
   add_state(fields);
   respond({.status = ready ? 200 : 503, .body = fields.object()});
 }

@@ -53,10 +53,6 @@ class DaemonHost {
   virtual void end_of_drain() {}  // nothing is in flight any more, and all was sent
   virtual void every_second() {}
   virtual void add_state(EventFields&) const {}  // to the answer of /readyz
-  // Why this peer is not served, besides what the host checks itself.
-  [[nodiscard]] virtual std::string objection(const ProcessName&, const wire::Hello&) const {
-    return {};
-  }
   virtual void on_http(const HttpRequest& request,
                        const HttpResponder& respond);  // default: answer_probe()
   void answer_probe(const HttpRequest& request, const HttpResponder& respond);
@@ -98,6 +94,7 @@ class DaemonHost {
   void on_connected(ConnectionId id, ProcessName name);
   void on_frame(ConnectionId id, ByteSpan payload);
   void on_hello(ConnectionId id, Peer& peer, const wire::Hello& hello);
+  void refuse_version(ConnectionId id, const wire::Hello& hello);
   void on_lost(ConnectionId id);
   void end_of_batch();
   void begin_shutdown();
@@ -113,6 +110,7 @@ class DaemonHost {
   Timer tick_timer_;
   Timer flush_timer_;
   std::map<ConnectionId, Peer> peers_;
+  std::map<ProcessName, std::string> incompatible_;  // the protocol of their last, refused Hello
   std::string why_not_ready_ = "starting";
   bool announced_ = false;
   bool announcing_ = false;

@@ -574,8 +574,9 @@ bool TlsTransport::State::deliver_frames(const ConnectionPtr& c) {
     if (frames_in != nullptr) frames_in->increment();
     if (options.traffic != nullptr)
       options.traffic->count(c->peer.role, kFrameHeaderBytes + next.size);
-    if (c->outbound) {
-      // It speaks: the next loss is a new one and is retried at once.
+    if (c->outbound && c->frames > 1) {
+      // It says more than the greeting that even a peer that refuses us sends: the next loss is a
+      // new one and is retried at once.
       const auto target = targets.find(c->peer);
       if (target != targets.end()) target->second.delay = options.limits.reconnect_first;
     }

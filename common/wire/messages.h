@@ -22,8 +22,8 @@
 
 namespace roulette::wire {
 
-inline constexpr std::uint16_t kProtocolMajor = 1;
-inline constexpr std::uint16_t kProtocolMinor = 7;
+inline constexpr std::uint16_t kProtocolMajor = 2;
+inline constexpr std::uint16_t kProtocolMinor = 0;
 
 // Of whatever scheme the group signs with; the machines check sizes against SchemeFacts.
 using PubNonce = BoundedBytes<limits::kMaxPublicNonceBytes>;

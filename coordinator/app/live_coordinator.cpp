@@ -356,12 +356,6 @@ void LiveCoordinator::end_batch() {
 
 // ---- what the host asks ----
 
-// From 1.1 on a signer proves its journal; one that cannot may not sign (rule lost-journal).
-std::string LiveCoordinator::objection(const ProcessName& peer, const wire::Hello& hello) const {
-  if (peer.role != Role::Signer || hello.minor >= 1) return {};
-  return "a signer of protocol 1.0 cannot prove its journal";
-}
-
 std::string LiveCoordinator::figures() {
   return metrics_.text(machine_->gauges(), why_not_ready().empty());
 }

@@ -60,8 +60,6 @@ class LiveCoordinator final
   void propose(const Send& effect, const wire::LedgerSubmit& submit);
   void end_batch() override;
 
-  [[nodiscard]] std::string objection(const ProcessName& peer,
-                                      const wire::Hello& hello) const override;
   [[nodiscard]] runtime::DaemonMetrics& metrics() override { return metrics_; }
   [[nodiscard]] std::string figures() override;
   void add_state(runtime::EventFields& fields) const override;

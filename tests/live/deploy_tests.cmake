@@ -31,6 +31,8 @@ tool_test(NAME "deploy refuses what cannot be a cluster on several machines" TIM
   COMMAND deploy_test.py Deploy.test_refusals)
 tool_test(NAME "replicas and coordinators join and leave a deployed cluster under load" TIMEOUT 300
   SLOW COMMAND membership_test.py Membership.test_under_load)
+tool_test(NAME "a deployed cluster moves to a new protocol under load, and nobody is blamed"
+  TIMEOUT 300 SLOW COMMAND upgrade_test.py Upgrade.test_under_load)
 tool_test(NAME "a key in the archive is answered as ever after kills and lost folders" TIMEOUT 400
   SLOW COMMAND archive_test.py Archive.test_keys)
 tool_test(NAME "a ledger refuses an etcd that it was not told of properly" TIMEOUT 60

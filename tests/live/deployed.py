@@ -33,7 +33,7 @@ BLOCK_S = 0.5
 ANYBODY = "raw(51)"
 PATIENCE_S = 60
 MOST_ATTEMPTS = 2000
-ORDER = ("ledger", "signer", "coordinator")  # as they are upgraded
+ORDER = ("ledger", "signer", "coordinator")  # of a rolling restart
 
 
 def die_with_parent():
@@ -63,13 +63,15 @@ class Process:
     def running(self):
         return self.child is not None and self.child.poll() is None
 
-    def start(self):
+    def start(self, control_fd=None):
+        passed = [] if control_fd is None else [control_fd]
+        argv = [*self.argv, "--control-fd", str(control_fd)] if passed else self.argv
         environment = dict(os.environ, ETCD=run_tool.program("etcd")[0],
                            BITCOIND=" ".join(run_tool.program("bitcoind")))
         with open(self.log, "a") as log:
-            self.child = subprocess.Popen([*self.enter(self.host), *self.argv], stdout=log,
+            self.child = subprocess.Popen([*self.enter(self.host), *argv], stdout=log,
                                           stderr=log, stdin=subprocess.DEVNULL, env=environment,
-                                          preexec_fn=die_with_parent)
+                                          preexec_fn=die_with_parent, pass_fds=passed)
 
     def check_lives(self):
         assert self.child.poll() is None, f"{self.name} ended: {self.log.read_text()[-600:]}"

@@ -35,7 +35,7 @@ def varint(number):
 
 def greeting(index):
     """The Hello of coordinator-<index> as an Envelope (common/wire/roulette.proto)."""
-    hello = b"\x08\x01\x10\x04\x18\x02\x20" + varint(index) + b"\x2a\x10" + secrets.token_bytes(16)
+    hello = b"\x08\x02\x18\x02\x20" + varint(index) + b"\x2a\x10" + secrets.token_bytes(16)
     return b"\x0a" + varint(len(hello)) + hello
 
 

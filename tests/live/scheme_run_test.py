@@ -15,14 +15,14 @@ from dkls_records import check_false_records
 from run_tool import RUNS, records, roulette, run_folder, verify_by_both
 
 HERE = pathlib.Path(__file__).parent
-# version string, signers of a share's session, bytes of a nonce and of a share
+# standard, signers of a share's session, bytes of a nonce and of a share
 SCHEMES = {
     "frost-tr": ("FROST-secp256k1-SHA256-TR-v1", 2, 66, 32),
     "musig2": ("BIP 327 1.0", 3, 66, 32),
     "single": ("BIP 340", 1, 0, 64),
     "hsm": ("ECDSA P2WPKH", 1, 0, 64),
     "dkls": ("DKLs23 P2WPKH 1", 2, 66, 129),
-    "vault-token": ("BIP 445 draft 0.12", 2, 66, 32),  # frost, its shares in tokens
+    "vault-token": ("BIP 445 0.14.1", 2, 66, 32),  # frost, its shares in tokens
 }
 
 

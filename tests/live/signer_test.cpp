@@ -297,8 +297,8 @@ TEST_CASE("only coordinators that greet properly are served") {
   const ProcessName coordinator{Role::Coordinator, 0};
   CHECK(refused(coordinator, std::nullopt));
   CHECK(refused(coordinator, wire::Hello{wire::kProtocolMajor + 1, 0, coordinator, BootId{}}));
-  CHECK(refused(coordinator, wire::Hello{1, 0, {Role::Coordinator, 1}, BootId{}}));
-  CHECK(refused(coordinator, wire::Hello{1, 0, {Role::Tool, 0}, BootId{}}));
+  CHECK(refused(coordinator, wire::Hello{.name = {Role::Coordinator, 1}, .boot = {}}));
+  CHECK(refused(coordinator, wire::Hello{.name = {Role::Tool, 0}, .boot = {}}));
   TestCoordinator right(files, coordinator);
   CHECK(right.connect(0, signer.tls_port()));
   right.send(0, wire::LedgerFollow{});  // dropped and counted

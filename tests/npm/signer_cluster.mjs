@@ -183,7 +183,7 @@ export class Coordinator {
       this.#waiting?.();
     });
     if (hello) {
-      this.send('hello', { major: 1, minor: 4, role: Role[role], index, boot: randomBytes(16),
+      this.send('hello', { major: 2, minor: 0, role: Role[role], index, boot: randomBytes(16),
                            ...hello });
     }
   }

@@ -428,7 +428,7 @@ test('with a list of clients it signs what one of them asked for', async () => {
 test('who is no coordinator, or breaks the protocol, is hung up on', async () => {
   const { port } = await serve('hostile');
   const frame = (text) => Buffer.from(text, 'hex');
-  for (const options of [{ role: 'signer', index: 1 }, { of: 'c2' }, { hello: { major: 2 } },
+  for (const options of [{ role: 'signer', index: 1 }, { of: 'c2' }, { hello: { major: 1 } },
                          { hello: { index: 1 } }, { hello: { role: Role.signer } },
                          { hello: { boot: filled(15, 1) } }]) {
     await new Coordinator(cluster, port, options).ended();

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 
 #include <catch2/catch.hpp>
+#include <fstream>
 #include <map>
 #include <string>
 #include <vector>
@@ -173,6 +174,28 @@ TEST_CASE("a machine never hears of a peer that did not greet as its certificate
   REQUIRE(process->loop.run_until([&] { return caller.lost > 0; }, kDaemonTimeout));
   CHECK(host.machine().heard.empty());
   CHECK(host.dropped(silent ? "before_greeting" : "greeting") == 1);
+}
+
+TEST_CASE("a peer of another major version is logged once, and is served after its upgrade") {
+  Place place;
+  ControlChannel channel;
+  const auto process = place.begin(channel.take_process_end());
+  Host host(*process, place.settings);
+  Caller caller(place, process->loop, channel);
+  for (const int refused : {1, 2}) {
+    caller.say(wire::Hello{1, 7, kCaller, BootId{}});
+    REQUIRE(process->loop.run_until([&] { return caller.frames > refused; }, kDaemonTimeout));
+    CHECK(caller.lost == refused);
+  }
+  CHECK(host.machine().heard.empty());
+  CHECK(host.dropped("greeting") == 2);
+  int logged = 0;
+  std::ifstream events(place.settings.event_file());
+  for (std::string line; std::getline(events, line);)
+    if (line.find(R"("peer":"coordinator-0","protocol":"1.7")") != std::string::npos) ++logged;
+  CHECK(logged == 1);
+  caller.say(greeting());
+  CHECK(process->loop.run_until([&] { return !host.machine().heard.empty(); }, kDaemonTimeout));
 }
 
 TEST_CASE("what a batch of events recorded is written at its end, and the timer set behind it") {

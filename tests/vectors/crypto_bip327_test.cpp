@@ -1,6 +1,6 @@
 // The official vectors of BIP 327 against musig2.h, as far as libsecp256k1's module can be asked:
 // messages have 32 bytes there, a nonce is made without an aggregate key that is not made of keys,
-// and deterministic signing does not exist. What is left out is counted.
+// and neither deterministic signing nor key sorting is used. What is left out is counted.
 #include "common/crypto/musig2.h"
 #include "tests/vectors/crypto_files.h"
 
@@ -11,7 +11,7 @@ using musig2::InvalidContribution;
 using musig2::KeyAgg;
 
 std::optional<json> file(const std::string& name) {
-  return json_vectors("bips/bip-0327_vectors_" + name + "_vectors.json");
+  return json_vectors("bip327-1.0.5/" + name + "_vectors.json");
 }
 
 template <std::size_t N>
@@ -137,7 +137,7 @@ TEST_CASE("BIP 327 sign_verify_vectors hold for messages of 32 bytes") {
     CHECK(*share == hex_array<32>(one.at("expected")));
     CHECK(musig2::verify_share(session, session.keys().keys()[signer], nonces[signer], *share));
   }
-  CHECK(reached == 4);  // of 6; one message is empty, one has 38 bytes
+  CHECK(reached == 5);  // of 7; one message is empty, one has 38 bytes
   for (const json& one : all->at("sign_error_test_cases")) {
     INFO(one.at("comment"));
     auto keys = aggregate_of(*all, one);

@@ -1,11 +1,9 @@
-// BIP 445's official vectors (signing, share checks, aggregation, nonce aggregation) and the
-// derived tweak vectors.
+// The official vectors of BIP 445 0.14.1. Deterministic signing is not implemented, so its file is
+// not read.
 //
-// Invariant: every case of every section of the four files is run, the error cases by refusing for
-// the stated reason; one test per group and section, and one that says that no other groups and
-// sections are in the files.
+// Invariant: every case of the other six files is run, the error cases by refusing for the stated
+// reason. Each test counts its cases, and a section that it does not know fails it.
 #include <map>
-#include <set>
 #include <utility>
 
 #include "common/crypto/frost.h"
@@ -20,24 +18,32 @@ namespace {
 
 // The reference's messages, and a piece of ours for the same cause.
 const std::map<std::string, std::string> kReasons = {
-    {"The signer's id must be present in the participant identifier list.",
-     "not in the signer set"},
-    {"The participant identifier list contains duplicate elements.", "occurs twice"},
-    {"The signer's pubshare must be included in the list of pubshares.", "not the listed one"},
-    {"Invalid pubshare at index 0.", "invalid public share at index 0"},
-    {"Invalid pubshare at index 1.", "invalid public share at index 1"},
-    {"The threshold pubkey must not be the point at infinity.", "interpolate to infinity"},
-    {"The participant identifier at index 0 is out of range.", "is not below"},
-    {"The provided key material is incorrect.", "do not interpolate to the threshold"},
-    {"first secnonce value is out of range.", "secret nonce is out of range"},
-    {"second secnonce value is out of range.", "secret nonce is out of range"},
-    {"The number of signers must be between t and n.", "number of signers must be between"},
-    {"The signer's secret share value is out of range.", "secret share is out of range"},
-    {"The psigs and ids arrays must have the same length.", "exactly one share"},
+    {"The signer's id is missing from the ids list.", "not in the signer set"},
+    {"The ids list contains duplicate elements.", "occurs twice"},
+    {"The signer's pubshare does not match its entry in the pubshares list.", "not the listed one"},
+    {"The pubshare at index 1 is not a valid point.", "invalid public share at index 1"},
+    {"The pubshare at index 2 is not a valid point.", "invalid public share at index 2"},
+    {"The thresh_pk is not a valid point.", "invalid threshold public key"},
+    {"The threshold public key must not be the point at infinity.", "interpolate to"},
+    {"The id at index 0 must satisfy 0 <= id <= n - 1.", "is not below"},
+    {"The provided key material is incorrect: the public shares do not match the threshold public "
+     "key.",
+     "do not interpolate to the threshold"},
+    {"The provided key material is incorrect: the public shares do not lie on a single polynomial.",
+     "is not on the group's polynomial"},
+    {"The first half of secnonce is out of range.", "secret nonce is out of range"},
+    {"The second half of secnonce is out of range.", "secret nonce is out of range"},
+    {"The number of signers must satisfy t <= u <= n.", "number of signers must be between"},
+    {"At least t pubshares must be present.", "number of signers must be between"},
+    {"The number of participants must be n <= 128.", "participants must be between 1 and 128"},
+    {"The threshold must be 1 <= t <= n.", "must be between 1 and"},
+    {"The secshare is out of range.", "secret share is out of range"},
+    {"The psigs and ids lists must have the same length.", "exactly one share"},
+    {"The pubnonces list must not be empty.", "list of nonces is empty"},
     {"The tweak value is out of range.", "exceeds the group order"},
-    {"The result of tweaking cannot be infinity.", "takes the key to infinity"},
-    {"The tweaks and is_xonly arrays must have the same length.", "exactly one mode"},
-    {"The tweak must be a 32-byte array.", "is not 32 bytes"},
+    {"The tweaked threshold public key must not be the point at infinity.",
+     "takes the key to infinity"},
+    {"The tweaks and is_xonly lists must have the same length.", "exactly one mode"},
 };
 
 template <std::size_t N>
@@ -72,7 +78,9 @@ Result<frost::TweakContext> key_of(const json& group, const json& tc) {
 Result<frost::Quorum> quorum_of(const json& group, const json& tc) {
   const auto key = key_of(group, tc);
   if (!key) return key.error();
-  const auto shares = pick<33>(group["pubshares"], tc["pubshare_indices"]);
+  // A signer here always knows the public shares, so a case without them gets the group's.
+  const json& indices = tc[tc["pubshare_indices"].is_null() ? "ids" : "pubshare_indices"];
+  const auto shares = pick<33>(group["pubshares"], indices);
   return frost::Quorum::create_listed(group["n"], group["t"], *key, ids_of(tc), shares);
 }
 
@@ -94,7 +102,7 @@ frost::SecNonce nonce_of(const json& group, const json& tc) {
 
 Result<frost::SecretShare> share_of(const json& group, const json& tc) {
   const auto raw = hex_array<32>(group["secshares"][tc["secshare_index"].get<std::size_t>()]);
-  return frost::SecretShare::create(SignerId(tc["my_id"].get<std::uint16_t>()),
+  return frost::SecretShare::create(SignerId(tc["signer_id"].get<std::uint16_t>()),
                                     Secret<32>(std::span<const std::uint8_t, 32>(raw)));
 }
 
@@ -113,7 +121,7 @@ void run_sign_valid(const json& group, const json& tc) {
   const auto share = share_of(group, tc).value();
 
   const auto listed = pick<66>(group["pubnonces"], tc["pubnonce_indices"]);
-  CHECK(std::get<frost::AggNonce>(frost::nonce_agg(listed)) == aggregate);
+  CHECK(std::get<frost::AggNonce>(frost::nonce_agg(listed).value()) == aggregate);
   const auto opened =
       frost::Session::open(quorum, in_id_order(listed, tc), message).value();
   const auto& session = std::get<frost::Session>(opened);
@@ -127,6 +135,7 @@ void run_sign_valid(const json& group, const json& tc) {
 
   // The whole group, checked at load, leads to the same share.
   const std::uint16_t n = group["n"];
+  if (group["pubshares"].size() < n) return;  // the group of 128 lists only its two signers
   json first_n = json::array();
   for (std::uint16_t i = 0; i < n; ++i) first_n.push_back(i);
   const auto whole = frost::Group::create(n, group["t"], hex_array<33>(group["thresh_pk"]),
@@ -173,7 +182,8 @@ void run_verify_error(const json& group, const json& tc) {
   REQUIRE(std::holds_alternative<frost::InvalidPubNonce>(opened));
   CHECK(tc["error"]["contrib"] == "pubnonce");
   const auto& bad = std::get<frost::InvalidPubNonce>(opened);
-  CHECK(bad.index == tc["error"]["signer_index"].get<std::size_t>());
+  CHECK(quorum->ids().at(bad.index) ==
+        ids_of(tc).at(tc["error"]["signer_index"].get<std::size_t>()));
   CHECK(bad.proof == nonces[bad.index]);
 }
 
@@ -198,6 +208,7 @@ void run_aggregate_valid(const json& group, const json& tc) {
 }
 
 void run_aggregate_error(const json& group, const json& tc) {
+  if (const auto quorum = quorum_of(group, tc); !quorum) return check_reason(tc, quorum.error());
   const auto session = aggregated_session(group, tc);
   const auto outcome = frost::aggregate(session, shares_of(tc));
   if (!outcome) return check_reason(tc, outcome.error());
@@ -208,113 +219,117 @@ void run_aggregate_error(const json& group, const json& tc) {
   CHECK(blamed[0].signer == ids_of(tc).at(tc["error"]["signer_index"].get<std::size_t>()));
 }
 
+void run_nonce_agg(const json& file, const json& tc) {
+  const auto nonces = pick<66>(file["pubnonces"], tc["pubnonce_indices"]);
+  const auto sum = frost::nonce_agg(nonces);
+  if (!tc.contains("error")) {
+    CHECK(std::get<frost::AggNonce>(sum.value()) == hex_array<66>(tc["expected"]));
+    return;
+  }
+  if (!sum) return check_reason(tc, sum.error());
+  const auto bad = std::get<frost::InvalidPubNonce>(*sum);
+  CHECK(bad.index == tc["error"]["signer_index"].get<std::size_t>());
+  CHECK(bad.proof == nonces[bad.index]);
+}
+
+void run_nonce_gen(const json& /*file*/, const json& tc) {
+  const auto given = [&](const char* name) { return !tc[name].is_null(); };
+  std::optional<frost::SecretShare> share;
+  const Bytes message = given("msg") ? hex_bytes(tc["msg"]) : Bytes();
+  const Bytes extra = given("extra_in") ? hex_bytes(tc["extra_in"]) : Bytes();
+  frost::NonceInput input;
+  if (given("secshare")) {
+    share = frost::SecretShare::create({}, Secret<32>(hex_array<32>(tc["secshare"]))).value();
+    input.share = &*share;
+  }
+  if (given("signer_id")) input.signer = SignerId(tc["signer_id"].get<std::uint16_t>());
+  if (given("pubshare")) input.public_share = hex_array<33>(tc["pubshare"]);
+  if (given("thresh_pk_xonly")) input.threshold_key = hex_array<32>(tc["thresh_pk_xonly"]);
+  if (given("msg")) input.message = message;
+  input.extra = extra;
+  const auto nonce = frost::nonce_gen(Secret<32>(hex_array<32>(tc["rand"])), input).value();
+  CHECK(to_hex(nonce.secret().span()) == to_hex(hex_bytes(tc["expected"].at(0))));
+  CHECK(nonce.public_nonce() == hex_array<66>(tc["expected"].at(1)));
+}
+
+// A Group needs every public share. Where some are absent, the others are checked as a signer set.
+Status check_threshold_info(const json& group, const json& tc) {
+  std::vector<SignerId> ids;
+  std::vector<frost::PubShare33> shares;
+  std::uint16_t n = 0;
+  for (const json& index : tc["pubshare_indices"]) {
+    const SignerId id(n++);
+    if (index.is_null()) continue;
+    ids.push_back(id);
+    shares.push_back(hex_array<33>(group["pubshares"][index.get<std::size_t>()]));
+  }
+  const auto key = hex_array<33>(tc["thresh_pk"]);
+  if (shares.size() == n) {
+    const auto whole = frost::Group::create(n, tc["t"], key, shares);
+    return whole ? Status{} : whole.error();
+  }
+  const auto listed = frost::Quorum::create_listed(
+      n, tc["t"], frost::TweakContext::create(key).value(), ids, shares);
+  return listed ? Status{} : listed.error();
+}
+
+void run_threshold_info(const json& group, const json& tc) {
+  const Status checked = check_threshold_info(group, tc);
+  REQUIRE(checked.ok() == !tc.contains("error"));
+  if (!checked) check_reason(tc, checked.error());
+}
+
 using Runner = void (*)(const json& group, const json& tc);
 
-void run_section(const std::string& file, const std::string& group_id, const std::string& section,
-                 Runner runner) {
-  const auto vectors = json_vectors("bip445/" + file);
-  if (!vectors) return;
+void run_file(const std::string& name, std::size_t cases,
+              const std::map<std::string, Runner>& sections) {
+  const auto file = json_vectors("bip445-0.14.1/" + name + "_vectors.json");
+  if (!file) return;
   std::size_t ran = 0;
-  for (const auto& group : (*vectors)["test_groups"]) {
-    if (group["tg_id"] != group_id) continue;
-    for (const auto& tc : group[section]) {
-      INFO(group_id << " case " << tc["tc_id"] << ": " << tc["comment"].get<std::string>());
-      runner(group, tc);
-      ++ran;
+  const auto run_group = [&](const json& group) {
+    for (const auto& [section, list] : group.items()) {
+      if (!section.ends_with("_tests")) continue;
+      for (const json& tc : list) {
+        INFO("case " << tc["tc_id"] << ": " << tc["comment"].get<std::string>());
+        sections.at(section)(group, tc);
+        ++ran;
+      }
     }
-  }
-  CHECK(ran > 0);
+  };
+  run_group(*file);
+  if (file->contains("test_groups"))
+    for (const json& group : (*file)["test_groups"]) run_group(group);
+  CHECK(ran == cases);
 }
 
 }  // namespace
 
-// Catch2 wants a name per line, hence one line per group and section.
-#define SECTION_TEST(FILE, GROUP, SECTION, RUNNER)                                        \
-  TEST_CASE("BIP 445 " FILE ", " GROUP ", " SECTION " hold") {                            \
-    run_section(FILE ".json", GROUP, SECTION, RUNNER);                                    \
-  }
-
-SECTION_TEST("sign_verify_vectors", "2of3", "valid_tests", run_sign_valid)
-SECTION_TEST("sign_verify_vectors", "1of3", "valid_tests", run_sign_valid)
-SECTION_TEST("sign_verify_vectors", "3of3", "valid_tests", run_sign_valid)
-SECTION_TEST("sign_verify_vectors", "3of5", "valid_tests", run_sign_valid)
-SECTION_TEST("sign_verify_vectors", "2of3", "sign_error_tests", run_sign_error)
-SECTION_TEST("sign_verify_vectors", "1of3", "sign_error_tests", run_sign_error)
-SECTION_TEST("sign_verify_vectors", "3of3", "sign_error_tests", run_sign_error)
-SECTION_TEST("sign_verify_vectors", "3of5", "sign_error_tests", run_sign_error)
-SECTION_TEST("sign_verify_vectors", "2of3", "verify_fail_tests", run_verify_fail)
-SECTION_TEST("sign_verify_vectors", "1of3", "verify_fail_tests", run_verify_fail)
-SECTION_TEST("sign_verify_vectors", "3of3", "verify_fail_tests", run_verify_fail)
-SECTION_TEST("sign_verify_vectors", "3of5", "verify_fail_tests", run_verify_fail)
-SECTION_TEST("sign_verify_vectors", "2of3", "verify_error_tests", run_verify_error)
-SECTION_TEST("sign_verify_vectors", "1of3", "verify_error_tests", run_verify_error)
-SECTION_TEST("sign_verify_vectors", "3of3", "verify_error_tests", run_verify_error)
-SECTION_TEST("sign_verify_vectors", "3of5", "verify_error_tests", run_verify_error)
-
-SECTION_TEST("sig_agg_vectors", "2of3", "valid_tests", run_aggregate_valid)
-SECTION_TEST("sig_agg_vectors", "1of3", "valid_tests", run_aggregate_valid)
-SECTION_TEST("sig_agg_vectors", "3of3", "valid_tests", run_aggregate_valid)
-SECTION_TEST("sig_agg_vectors", "3of5", "valid_tests", run_aggregate_valid)
-SECTION_TEST("sig_agg_vectors", "2of3", "error_tests", run_aggregate_error)
-SECTION_TEST("sig_agg_vectors", "1of3", "error_tests", run_aggregate_error)
-SECTION_TEST("sig_agg_vectors", "3of3", "error_tests", run_aggregate_error)
-SECTION_TEST("sig_agg_vectors", "3of5", "error_tests", run_aggregate_error)
-
-SECTION_TEST("tweak_vectors_derived", "2of3", "valid_tests", run_sign_valid)
-SECTION_TEST("tweak_vectors_derived", "1of3", "valid_tests", run_sign_valid)
-SECTION_TEST("tweak_vectors_derived", "3of3", "valid_tests", run_sign_valid)
-SECTION_TEST("tweak_vectors_derived", "3of5", "valid_tests", run_sign_valid)
-SECTION_TEST("tweak_vectors_derived", "2of3", "error_tests", run_sign_error)
-SECTION_TEST("tweak_vectors_derived", "1of3", "error_tests", run_sign_error)
-SECTION_TEST("tweak_vectors_derived", "3of3", "error_tests", run_sign_error)
-SECTION_TEST("tweak_vectors_derived", "3of5", "error_tests", run_sign_error)
-
-TEST_CASE("BIP 445 nonce_agg_vectors, valid_tests hold") {
-  const auto vectors = json_vectors("bip445/nonce_agg_vectors.json");
-  if (!vectors) return;
-  CHECK((*vectors)["valid_tests"].size() == 2);
-  for (const auto& tc : (*vectors)["valid_tests"]) {
-    INFO("case " << tc["tc_id"]);
-    const auto nonces = pick<66>((*vectors)["pubnonces"], tc["pubnonce_indices"]);
-    CHECK(std::get<frost::AggNonce>(frost::nonce_agg(nonces)) == hex_array<66>(tc["expected"]));
-  }
+TEST_CASE("BIP 445 sign_verify_vectors hold") {
+  run_file("sign_verify", 109,
+           {{"valid_tests", run_sign_valid},
+            {"sign_error_tests", run_sign_error},
+            {"verify_fail_tests", run_verify_fail},
+            {"verify_error_tests", run_verify_error}});
 }
 
-TEST_CASE("BIP 445 nonce_agg_vectors, error_tests blame the signer with its bytes") {
-  const auto vectors = json_vectors("bip445/nonce_agg_vectors.json");
-  if (!vectors) return;
-  CHECK((*vectors)["error_tests"].size() == 3);
-  for (const auto& tc : (*vectors)["error_tests"]) {
-    INFO("case " << tc["tc_id"]);
-    const auto nonces = pick<66>((*vectors)["pubnonces"], tc["pubnonce_indices"]);
-    const auto bad = std::get<frost::InvalidPubNonce>(frost::nonce_agg(nonces));
-    CHECK(bad.index == tc["error"]["signer_index"].get<std::size_t>());
-    CHECK(bad.proof == nonces[bad.index]);
-  }
+TEST_CASE("BIP 445 sig_agg_vectors hold") {
+  run_file("sig_agg", 32,
+           {{"valid_tests", run_aggregate_valid}, {"error_tests", run_aggregate_error}});
 }
 
-TEST_CASE("BIP 445 files hold exactly the groups and sections that are tested") {
-  const std::map<std::string, std::set<std::string>> sections = {
-      {"sign_verify_vectors",
-       {"valid_tests", "sign_error_tests", "verify_fail_tests", "verify_error_tests"}},
-      {"sig_agg_vectors", {"valid_tests", "error_tests"}},
-      {"tweak_vectors_derived", {"valid_tests", "error_tests"}}};
-  std::size_t cases = 0;
-  for (const auto& [file, expected] : sections) {
-    const auto vectors = json_vectors("bip445/" + file + ".json");
-    if (!vectors) return;
-    std::set<std::string> groups;
-    for (const auto& group : (*vectors)["test_groups"]) {
-      groups.insert(group["tg_id"].get<std::string>());
-      std::set<std::string> found;
-      for (const auto& [name, value] : group.items()) {
-        if (name.find("_tests") == std::string::npos) continue;
-        found.insert(name);
-        cases += value.size();
-      }
-      CHECK(found == expected);
-    }
-    CHECK(groups == std::set<std::string>{"1of3", "2of3", "3of3", "3of5"});
-  }
-  CHECK(cases == 97 + 22 + 44);
+TEST_CASE("BIP 445 tweak_vectors hold") {
+  run_file("tweak", 36, {{"valid_tests", run_sign_valid}, {"error_tests", run_sign_error}});
+}
+
+TEST_CASE("BIP 445 nonce_agg_vectors hold") {
+  run_file("nonce_agg", 7, {{"valid_tests", run_nonce_agg}, {"error_tests", run_nonce_agg}});
+}
+
+TEST_CASE("BIP 445 nonce_gen_vectors hold") {
+  run_file("nonce_gen", 6, {{"valid_tests", run_nonce_gen}});
+}
+
+TEST_CASE("BIP 445 threshold_info_vectors hold") {
+  run_file("threshold_info", 41,
+           {{"valid_tests", run_threshold_info}, {"error_tests", run_threshold_info}});
 }

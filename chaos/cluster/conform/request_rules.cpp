@@ -56,8 +56,6 @@ void greeting(Examiner& exam) {
   const Talk talk = exam.connect();
   if (exam.stopped()) return;
   const wire::Hello& hello = talk->greeting();
-  exam.expect(hello.major == wire::kProtocolMajor && hello.minor > 0,
-              "its greeting names a protocol version that coordinators do not accept");
   exam.expect(hello.name == ProcessName{Role::Signer, 0},
               "the name in its greeting differs from the name in its certificate");
   for (const wire::SignerStatus& status : {talk->status(), exam.ping(talk)}) {
@@ -98,7 +96,7 @@ void coordinators_only(Examiner& exam) {
   if (!stranger) return exam.doubt(stranger.error().message);
   closes(*stranger, {hello(own.self)}, "a coordinator of another certificate authority");
   closes(own, {}, "a peer that sends no greeting");
-  closes(own, {hello(own.self, wire::kProtocolMajor + 1)}, "a peer of another major version");
+  closes(own, {hello(own.self, wire::kProtocolMajor - 1)}, "a peer of another major version");
   closes(own, {hello({Role::Coordinator, 7})}, "a peer whose greeting has a different name");
   closes(own, {hello(own.self), hello(own.self)}, "a peer that sends two greetings");
   closes(own, {hello(own.self), Bytes(3, 0xff)}, "a peer whose frame does not parse");

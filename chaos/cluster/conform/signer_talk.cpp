@@ -17,6 +17,7 @@ void SignerTalk::take(ByteSpan payload) {
   }
   if (auto* hello = std::get_if<wire::Hello>(&*message)) {
     greeting_ = *hello;
+    lost_ = lost_ || hello->major != wire::kProtocolMajor;
     return;
   }
   if (heard_) heard_(*message);
@@ -54,6 +55,10 @@ Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, c
   s->transport_->connect({Role::Signer, 0}, files.host, files.port);
   [[maybe_unused]] const bool heard = loop.run_until(
       [&] { return s->lost_ || !s->inbox_.empty() || (give_up && give_up()); }, timeout);
+  if (s->greeting_ && s->greeting_->major != wire::kProtocolMajor)
+    return Error{ErrorKind::Preflight, "it speaks protocol " + std::to_string(s->greeting_->major) +
+                                           ", not " + std::to_string(wire::kProtocolMajor) +
+                                           ": see docs/cluster/protocol.md#hello"};
   const auto* status =
       s->inbox_.empty() ? nullptr : std::get_if<wire::SignerStatus>(&s->inbox_.front());
   if (status == nullptr || !s->greeting_)

@@ -803,7 +803,7 @@ std::string Cluster::up_json() const {
 
 std::string Cluster::environment_json() const {
   const std::string text = describe_environment(
-      state_->binaries, files_.run_dir, std::string(facts_of(state_->plan).version));
+      state_->binaries, files_.run_dir, std::string(facts_of(state_->plan).standard));
   const json sites = state_->relay ? state_->relay->environment() : json();
   json out = json::parse(text);
   if (!sites.is_null()) out["sites"] = sites;

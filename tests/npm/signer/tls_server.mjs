@@ -8,7 +8,7 @@ import { X509Certificate, constants } from 'node:crypto';
 import { createServer } from 'node:tls';
 import { FrameReader, Role, Violation, decode, encode } from './wire.mjs';
 
-const kMajor = 1, kMinor = 4;
+const kMajor = 2, kMinor = 0;
 const kClientAuth = '1.3.6.1.5.5.7.3.2';
 const kPatienceMs = 30_000; // without a whole frame; coordinators ping several times a second
 const kMostUnsentBytes = 16 * 1024 * 1024;
