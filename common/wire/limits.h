@@ -19,7 +19,7 @@ inline constexpr std::size_t kMaxShareBytes = 129;       // 32, 64 or 129 today
 inline constexpr std::size_t kMaxSigners = 128;          // BIP 445
 inline constexpr std::size_t kMaxInputsPerTransaction = 8;
 // Of the messages between signers of an interactive scheme.
-inline constexpr std::size_t kMaxSetupBytes = 8'400;
+inline constexpr std::size_t kMaxSetupBytes = 20'600;
 inline constexpr std::size_t kMaxRoundBytesPerInput = 50'000;
 inline constexpr std::size_t kMaxScriptBytes = 10'000;        // consensus: longer is unspendable
 inline constexpr std::size_t kMaxTransactionBytes = 100'000;  // the node's relay limit (400 000 WU)

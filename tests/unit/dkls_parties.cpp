@@ -26,8 +26,8 @@ HelloBody hello_in(const Bytes& message) {
       to_array<sizeof(HelloBody)>(ByteSpan(message).subspan(1)).value());
 }
 
-// Of signer 1 to signer 0.
-void forge_hello(Bytes& message, const Hash32& purpose, const Secret<32>& share, const Edit& edit) {
+void forge_hello(Bytes& message, const Hash32& purpose, const frost::SecretShare& share,
+                 SignerId to, const Edit& edit) {
   Bytes body(message.begin() + 1, message.end());
   edit(body);
   message.resize(1);
@@ -35,12 +35,12 @@ void forge_hello(Bytes& message, const Hash32& purpose, const Secret<32>& share,
   if (body.size() != sizeof(HelloBody)) return;
   const HelloBody hello = hello_in(message);
   Bytes statement;
-  append(statement,
-         hash<"hello">(purpose, SignerId(1), SignerId(0), hello.channel_point, hello.ot_point));
+  append(statement, hash<"hello">(purpose, share.id(), to, hello.channel_point, hello.ot_point));
   append(statement, hello.proof);
   message.resize(message.size() - sizeof(Signature));
   append(message,
-         sign_tagged(SchnorrTags(tag_text("hello-signature")), share, statement, Hash32{}).value());
+         sign_tagged(SchnorrTags(tag_text("hello-signature")), share.secret(), statement, Hash32{})
+             .value());
 }
 
 }  // namespace
@@ -165,20 +165,24 @@ void Attempt::forge(Envelope& message, const Edit& edit) {
 }
 
 std::string forged_setup(Parties& parties, Kind kind, const Edit& edit) {
-  const SignerId zero(0), one(1);
-  const Secret<32>& share = parties.dealt.shares[1].secret();
-  const Hash32 purpose = hash<"setup">(parties.dealt.group.id(), Hash32{}, zero, one);
+  const bool by_lower = kind == Kind::Challenges || kind == Kind::Openings;
+  const SignerId from(by_lower ? std::uint16_t{0} : std::uint16_t{1});
+  const SignerId to(by_lower ? std::uint16_t{1} : std::uint16_t{0});
+  const frost::SecretShare& share = parties.dealt.shares[from.value()];
+  const Hash32 purpose =
+      hash<"setup">(parties.dealt.group.id(), Hash32{}, SignerId(0), SignerId(1));
   auto same_entropy = parties.entropy;
-  const Residue channel_secret(Randomness(same_entropy, share.span(), purpose).next());
-  SeedSetup cheater = parties.start_setup(one, zero), honest = parties.start_setup(zero, one);
+  const Residue channel_secret(Randomness(same_entropy, share.secret().span(), purpose).next());
+  SeedSetup cheater = parties.start_setup(from, to), honest = parties.start_setup(to, from);
 
   const Bytes honest_hello = passed(honest.step()).message;
   Bytes hello = passed(cheater.step()).message;
-  const Hash32 id = hash<"seed-id">(hello_in(honest_hello), hello_in(hello));
+  const Hash32 id = by_lower ? hash<"seed-id">(hello_in(hello), hello_in(honest_hello))
+                             : hash<"seed-id">(hello_in(honest_hello), hello_in(hello));
   const auto shared =
       shared_point(channel_secret, Point::parse(hello_in(honest_hello).channel_point).value());
-  Channel sender(id, shared, one, zero);
-  if (kind == Kind::Hello) forge_hello(hello, purpose, share, edit);
+  Channel sender(id, shared, from, to);
+  if (kind == Kind::Hello) forge_hello(hello, purpose, share, to, edit);
   bool delivered = honest.receive(hello) && cheater.receive(honest_hello);
 
   while (delivered && (honest.has_work() || cheater.has_work())) {
@@ -191,7 +195,7 @@ std::string forged_setup(Parties& parties, Kind kind, const Edit& edit) {
     }
     if (progress == nullptr || progress->message.empty()) continue;
     if (!honest_turn && Kind{progress->message[0]} == kind)
-      reseal(progress->message, sender, Channel(id, shared, zero, one), {}, edit);
+      reseal(progress->message, sender, Channel(id, shared, to, from), {}, edit);
     delivered = (honest_turn ? cheater : honest).receive(progress->message);
   }
   return "waiting";

@@ -72,8 +72,8 @@ struct Attempt {
   std::vector<std::vector<Envelope>> inbox;  // the last round's messages, by receiver's id
 };
 
-// A set-up between signers 0 and 1, in which signer 1 changes its message of one kind and then
-// signs or seals it correctly. Returns signer 0's result, or "waiting".
+// A set-up between signers 0 and 1, in which the sender of one kind of message changes it and then
+// signs or seals it correctly. The hello is signer 1's. Returns the other's result, or "waiting".
 std::string forged_setup(Parties& parties, Kind kind, const Edit& edit);
 
 [[nodiscard]] bool openssl_verifies(const PubKey33& key, const Hash32& digest, ByteSpan der);

@@ -20,9 +20,12 @@ TEST_CASE("dkls arithmetic agrees with libsecp256k1 at every carry boundary") {
       REQUIRE((Residue(a) + Residue(b)).bytes() == add(a, b));
       REQUIRE((Residue(a) - Residue(b)).bytes() == add(a, negate(b)));
       REQUIRE((Residue(a) * Residue(b)).bytes() == mul(a, b));
-      products.add(Residue(a), Residue(b));
+      products.add(Factor(Residue(a)), Residue(b));
       expected = add(expected, mul(a, b));
       REQUIRE(products.total().bytes() == expected);
+      ProductSum one_product{Residue(b)};
+      one_product.add(Factor(Residue(a)), Residue(b));
+      REQUIRE(one_product.total().bytes() == add(b, mul(a, b)));
     }
     Scalar large = a;
     for (std::uint8_t& byte : large) byte ^= 0xff;
@@ -40,7 +43,8 @@ TEST_CASE("dkls zeroes a secret when it is destroyed") {
   CHECK(storage == Hash32{});
 }
 
-TEST_CASE("a dkls set-up runs in small steps and drops what is not the peer's next message") {
+TEST_CASE(
+    "a dkls set-up makes OTs in both directions and drops what is not the peer's next message") {
   Parties parties(2, 3);
   const SignerId zero(0), one(1), two(2);
   SeedSetup sides[] = {parties.start_setup(zero, one), parties.start_setup(one, zero)};
@@ -54,7 +58,7 @@ TEST_CASE("a dkls set-up runs in small steps and drops what is not the peer's ne
   SeedsPtr seeds[2];
   std::size_t steps = 0;
   for (; !seeds[1]; ++steps) {
-    const std::size_t i = steps % 2;
+    const std::size_t i = sides[0].has_work() ? 0 : 1;
     const auto progress = passed(sides[i].step());
     seeds[i] = progress.seeds;
     if (progress.message.empty()) continue;
@@ -65,13 +69,16 @@ TEST_CASE("a dkls set-up runs in small steps and drops what is not the peer's ne
     CHECK(sides[1 - i].receive(progress.message));
     CHECK_FALSE(sides[1 - i].receive(progress.message));  // repeated
   }
-  CHECK(steps == 2 * (4 + 2 * kBaseOts / kBaseOtsPerStep));
+  CHECK(steps == 2 * 4);
   CHECK(seeds[0]->id() == seeds[1]->id());
-  const ChosenKeys& chosen = seeds[0]->material().chosen;
-  for (std::size_t l = 0; l < kBaseOts; ++l) {
-    const std::size_t bit = chosen.choices.bit(l) & 1;
-    CHECK(secrets_equal(chosen.keys[l], seeds[1]->material().both[l][bit]));
-    CHECK_FALSE(secrets_equal(chosen.keys[l], seeds[1]->material().both[l][1 - bit]));
+  for (std::size_t i = 0; i < 2; ++i) {
+    const ChosenKeys& chosen = seeds[i]->material().chosen;
+    const BothKeys& both = seeds[1 - i]->material().both;
+    for (std::size_t l = 0; l < kBaseOts; ++l) {
+      const std::size_t bit = chosen.choices.bit(l) & 1;
+      CHECK(secrets_equal(chosen.keys[l], both[l][bit]));
+      CHECK_FALSE(secrets_equal(chosen.keys[l], both[l][1 - bit]));
+    }
   }
 }
 
@@ -101,15 +108,22 @@ TEST_CASE("a dkls set-up catches a peer that cheats in any message") {
   CHECK(with_hello([](HelloBody& h) { h.ot_point = h.channel_point; }) == "base-ot-proof by 1");
   CHECK(with_flip(Kind::Choices, 33) == "format by 1");
   CHECK(with_flip(Kind::Responses, 1) == "base-ot-response by 1");
-  CHECK(with_flip(Kind::Openings, 1) == "base-ot-opening by 1");
-  CHECK(with_flip(Kind::Openings, 33) == "base-ot-opening by 1");
+  CHECK(forged_setup(parties, Kind::Openings, [](Bytes&) {}) == "passed");
+  constexpr std::size_t kExtension = sizeof(ExtensionMessage);
+  CHECK(with_flip(Kind::Openings, kExtension + 1) == "base-ot-opening by 0");
+  CHECK(with_flip(Kind::Openings, kExtension + 33) == "base-ot-opening by 0");
+  CHECK(with_flip(Kind::Openings, kExtension) == "extension by 0");
+  CHECK(with_flip(Kind::Openings, 1) == "extension by 0");
 
   // Swapped openings still match the challenge, but not the receiver's key.
-  const auto swapped = edit_last<Openings>([](Openings& all) { std::swap(all[5][0], all[5][1]); });
-  CHECK(forged_setup(parties, Kind::Openings, swapped) == "base-ot-opening by 1");
+  const auto swapped = edit_last<OpeningsBody>(
+      [](OpeningsBody& body) { std::swap(body.openings[5][0], body.openings[5][1]); });
+  CHECK(forged_setup(parties, Kind::Openings, swapped) == "base-ot-opening by 0");
   // A = B would make the second key public.
-  BaseOtSender sender{{}, Residue(scalar_from(1)), generator(), {}};
-  CHECK_FALSE(sender.challenge(0, generator().serialize()).has_value());
+  PerBaseOt<PubKey33> choices;
+  choices.fill(generator().serialize());
+  CHECK_FALSE(BaseOtSender{{}, Residue(scalar_from(1)), {}}.challenge(choices).has_value());
+  CHECK(BaseOtSender{{}, Residue(scalar_from(2)), {}}.challenge(choices).has_value());
 }
 
 }  // namespace roulette::crypto::dkls::testing

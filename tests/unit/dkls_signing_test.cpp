@@ -138,7 +138,7 @@ TEST_CASE("dkls messages have the specified bytes") {
   attempt.round2();
   for (const Envelope& message : attempt.inbox[1]) all.update(message.sealed);
   for (const Bytes& share : attempt.round3()) all.update(share);
-  CHECK(to_hex(all.finish()) == "64df336a931ef9961b534abaace1d96a3b9658fcd9fd28cef05214fd99b13610");
+  CHECK(to_hex(all.finish()) == "5b04fbee17b81bc0d47e330d9915a20c97fc8288fa7e921f2a0fdae45d57d105");
 }
 
 TEST_CASE("a dkls session reports its ids and nonces, and runs each round once") {

@@ -14,7 +14,7 @@ namespace {
 
 namespace dkls = crypto::dkls;
 
-constexpr std::uint8_t kSetupMessages = 5;
+constexpr std::uint8_t kSetupMessages = 3;
 
 // The base OTs in which `sender` has both keys, and the other signer's choices.
 std::pair<dkls::BothKeys, dkls::ChosenKeys> base_ots(const Hash32& seed_id, SignerId sender) {

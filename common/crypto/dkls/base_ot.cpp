@@ -2,10 +2,10 @@
 
 // The notation is in hashes.cpp.
 //
-// The pair runs 128 instances l of Verified Simplest OT in each direction. The sender s owns b and
-// B. The receiver draws a block Δ of choice bits and 128 scalars a_l.
+// The pair runs 128 instances l of Verified Simplest OT. The sender owns b and B. The receiver
+// draws a block Δ of choice bits and then 128 scalars a_l.
 //
-//   context = H("base-ot", seed id, s)
+//   context = H("base-ot", seed id)
 //   K(P) = the first 16 bytes of H("base-ot-key", context, l, A_l, xy(P))
 //   O(k) = H("base-ot-opening", context, l, k)
 //   V(o) = H("base-ot-check", context, l, o)
@@ -22,7 +22,6 @@
 
 #include "common/crypto/dkls/base_ot.h"
 
-#include "common/crypto/dkls/hashes.h"
 #include "common/crypto/publish.h"
 
 namespace roulette::crypto::dkls {
@@ -59,25 +58,37 @@ std::array<Hash32, 2> openings_of(const BaseOtSender& sender, std::size_t index)
 
 }  // namespace
 
-PubKey33 BaseOtReceiver::choose(std::size_t index) {
-  const Point for_zero = secret_point(secrets[index]);
-  const auto for_one = secret_sum(for_zero, sender_point);
-  ROULETTE_ASSERT(for_one.has_value());  // the sender cannot guess our secret
-  Point point{select(chosen.choices.bit(index), for_one->opaque, for_zero.opaque)};
-  publish(point.opaque);
-  const PubKey33 choice = point.serialize();
-  chosen.keys[index] = key_of(context, index, choice, shared_point(secrets[index], sender_point));
-  return choice;
+PerBaseOt<PubKey33> BaseOtReceiver::choose(Randomness& random) {
+  chosen.choices = first_block(random.next());
+  PerBaseOt<PubKey33> out;
+  for (std::size_t i = 0; i < kBaseOts; ++i) {
+    const Residue secret(random.next());
+    const Point for_zero = secret_point(secret);
+    const auto for_one = secret_sum(for_zero, sender_point);
+    ROULETTE_ASSERT(for_one.has_value());  // the sender cannot guess our secret
+    Point point{select(chosen.choices.bit(i), for_one->opaque, for_zero.opaque)};
+    publish(point.opaque);
+    out[i] = point.serialize();
+    chosen.keys[i] = key_of(context, i, out[i], shared_point(secret, sender_point));
+  }
+  return out;
 }
 
-std::optional<Hash32> BaseOtSender::challenge(std::size_t index, const PubKey33& choice) {
-  const auto for_zero = Point::parse(choice);
-  if (!for_zero) return std::nullopt;
-  const auto for_one = sum(for_zero, negate(point));
-  if (!for_one) return std::nullopt;
-  keys[index] = {key_of(context, index, choice, shared_point(secret, *for_zero)),
-                 key_of(context, index, choice, shared_point(secret, *for_one))};
-  return challenge_of(context, index, openings_of(*this, index));
+// b·(A − B) is b·A − b·B, so an instance needs one multiplication (ePrint 2015/267).
+std::optional<PerBaseOt<Hash32>> BaseOtSender::challenge(const PerBaseOt<PubKey33>& choices) {
+  const Point offset = secret_point(Residue() - secret * secret);
+  PerBaseOt<Hash32> out;
+  for (std::size_t i = 0; i < kBaseOts; ++i) {
+    const auto choice = Point::parse(choices[i]);
+    if (!choice) return std::nullopt;
+    const Coordinates for_zero = shared_point(secret, *choice);
+    const auto for_one = secret_sum(secret_point_at(for_zero), offset);
+    if (!for_one) return std::nullopt;  // A = B, which the receiver knows
+    keys[i] = {key_of(context, i, choices[i], for_zero),
+               key_of(context, i, choices[i], secret_coordinates(*for_one))};
+    out[i] = challenge_of(context, i, openings_of(*this, i));
+  }
+  return out;
 }
 
 PerBaseOt<Hash32> BaseOtReceiver::respond(const PerBaseOt<Hash32>& challenges) const {

@@ -7,7 +7,7 @@
 // - 0, hello: D, B, proof, signature. 194 bytes.
 // - 1, choices: 128 points A_l. 4,224 bytes.
 // - 2, challenges, and 3, responses: 128 hashes. 4,096 bytes.
-// - 4, openings: 128 pairs of hashes o_l0, o_l1. 8,192 bytes.
+// - 4, openings: 128 pairs of hashes o_l0, o_l1, then U, x' and t' as in round 1. 20,496 bytes.
 // - 5, round 1: C_i, U (640 blocks), x' (1 block), t' (128 blocks). 12,336 bytes per digest.
 // - 6, round 2: session id, R_i, salt, P_i, Γ_0, Γ_1, ψ, Y (512 × 3 scalars), η, μ. 49,444 bytes
 //   per digest.

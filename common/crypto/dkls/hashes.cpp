@@ -1,5 +1,5 @@
 // See hashes.h. A 3-of-5 signature takes 35,000 short hashes. OpenSSL's EVP interface allocates
-// memory for each, so Expander uses the older interface, whose state is a plain struct.
+// memory for each, so Expander calls the compression function of the older interface.
 
 // The notation of the specification, which continues in the other sources of this folder:
 //
@@ -15,7 +15,7 @@
 // - block: 16 bytes. Bit m is bit m mod 8 of byte m div 8, where bit 0 is the least significant. In
 //   GF(2^128) it is the coefficient of z^m, modulo z^128 + z^7 + z^2 + z + 1.
 // - H(`name`, ...): The BIP 340 tagged SHA-256 hash of the concatenated arguments. The tag is
-//   `quorum-roulette/dkls/1/` followed by the name.
+//   `quorum-roulette/dkls/2/` followed by the name.
 // - E(`name`, context, index, key): The concatenation of
 //   H(`name`, context, 32 zero bytes, index, key, c) for the single bytes c = 0, 1, 2. The key is a
 //   block. The 96 bytes are read as three scalars, or the first 80 as five blocks.
@@ -42,7 +42,7 @@
 namespace roulette::crypto::dkls {
 
 std::string tag_text(std::string_view name) {
-  return std::string("quorum-roulette/dkls/1/").append(name);
+  return std::string("quorum-roulette/dkls/2/").append(name);
 }
 
 Randomness::Randomness(EntropySource& entropy, std::span<const std::uint8_t, 32> share,
@@ -69,18 +69,31 @@ Expander::Expander(const Tag& name, const Hash32& context) : prefix_(std::make_u
 
 Expander::~Expander() = default;
 
+// The prefix is two whole blocks. The rest of an input and its padding (FIPS 180-4, section 5.1.1)
+// are one more. The three compressions are independent, so the processor can overlap them.
 std::array<Hash32, 3> Expander::operator()(std::size_t index, Block key) const {
-  ByteArray<4 + sizeof key + 1> input{};
-  for (std::size_t i = 0; i < 4; ++i) input[i] = static_cast<std::uint8_t>(index >> (24 - 8 * i));
-  memcpy(&input[4], &key, sizeof key);
-  std::array<Hash32, 3> out;
-  for (Hash32& digest : out) {
-    SHA256_CTX state = prefix_->state;
-    ROULETTE_ASSERT(SHA256_Update(&state, input.data(), input.size()) == 1 &&
-                    SHA256_Final(digest.data(), &state) == 1);
-    ++input.back();
+  constexpr std::size_t kCounterAt = 4 + sizeof key,
+                        kBits = 8 * (2 * SHA256_CBLOCK + kCounterAt + 1);
+  const std::uint32_t number = __builtin_bswap32(static_cast<std::uint32_t>(index));
+  ByteArray<SHA256_CBLOCK> blocks[3];
+  SHA256_CTX states[3];
+#pragma GCC unroll 3
+  for (std::uint8_t c = 0; c < 3; ++c) {
+    blocks[c] = {};
+    memcpy(&blocks[c][0], &number, sizeof number);
+    memcpy(&blocks[c][4], &key, sizeof key);
+    blocks[c][kCounterAt] = c;
+    blocks[c][kCounterAt + 1] = 0x80;
+    blocks[c][62] = kBits >> 8;
+    blocks[c][63] = kBits & 0xff;
+    memcpy(states[c].h, prefix_->state.h, sizeof states[c].h);
   }
-  return out;
+  for (std::size_t c = 0; c < 3; ++c) SHA256_Transform(&states[c], blocks[c].data());
+  std::array<std::uint32_t, 3 * 8> words;
+#pragma GCC unroll 24
+  for (std::size_t i = 0; i < words.size(); ++i)
+    words[i] = __builtin_bswap32(states[i / 8].h[i % 8]);
+  return std::bit_cast<std::array<Hash32, 3>>(words);
 }
 
 }  // namespace roulette::crypto::dkls

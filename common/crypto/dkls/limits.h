@@ -11,8 +11,7 @@ inline constexpr std::size_t kOts = 512;
 inline constexpr std::size_t kMaxDigests = 8;  // per session
 // In a cluster. One session of the widest transaction must fit a connection's send queue.
 inline constexpr std::size_t kMaxThreshold = 7;
-inline constexpr std::size_t kBaseOtsPerStep = 8;  // bounds the duration of SeedSetup::step
 
-static_assert(kOts % kBaseOts == 0 && kBaseOts % kBaseOtsPerStep == 0);
+static_assert(kOts % kBaseOts == 0);
 
 }  // namespace roulette::crypto::dkls

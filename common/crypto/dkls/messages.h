@@ -40,19 +40,26 @@ struct HelloBody {
   Signature signature;
 };
 
-// Everything that one signer sends during a seed set-up.
-struct SetupBodies {
-  HelloBody hello;
-  PerBaseOt<PubKey33> choices;
-  PerBaseOt<Hash32> challenges;
-  PerBaseOt<Hash32> responses;
-  PerBaseOt<std::array<Hash32, 2>> openings;
-};
-
 struct ExtensionMessage {
   Matrix columns;        // U
   Block folded_choices;  // x'
   Tile folded_columns;   // t'
+};
+
+using Openings = PerBaseOt<std::array<Hash32, 2>>;
+
+struct OpeningsBody {
+  Openings openings;
+  ExtensionMessage extension;
+};
+
+// All messages of a seed set-up.
+struct SetupBodies {
+  std::array<HelloBody, 2> hellos;  // of the lower id, then of the higher
+  PerBaseOt<PubKey33> choices;
+  PerBaseOt<Hash32> challenges;
+  PerBaseOt<Hash32> responses;
+  OpeningsBody last;
 };
 
 struct MultiplicationMessage {
@@ -84,8 +91,9 @@ struct SharePart {
   Scalar numerator;    // w_i
 };
 
-static_assert(sizeof(HelloBody) == 194 && sizeof(Round1Part) == 12'336 &&
-              sizeof(Round2Part) == 49'444 && sizeof(SharePart) == 129);
+static_assert(sizeof(HelloBody) == 194 && sizeof(OpeningsBody) == 20'496 &&
+              sizeof(Round1Part) == 12'336 && sizeof(Round2Part) == 49'444 &&
+              sizeof(SharePart) == 129);
 
 // The plaintext of a signing message.
 template <Packed Part>

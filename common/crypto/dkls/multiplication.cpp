@@ -34,10 +34,10 @@ namespace {
 
 using Rows = Erased<std::array<Triple, kOts>>;  // alpha or delta
 
-const std::array<Residue, kOts>& gadget() {
+const std::array<Factor, kOts>& gadget() {
   static const auto known = [] {
-    std::array<Residue, kOts> out;
-    for (std::size_t n = 0; n < kOts; ++n) out[n] = Residue(hash<"gadget">(n));
+    std::array<Factor, kOts> out;
+    for (std::size_t n = 0; n < kOts; ++n) out[n] = Factor(Residue(hash<"gadget">(n)));
     return out;
   }();
   return known;
@@ -58,14 +58,17 @@ class Fold {
   Fold(const Hash32& context, const MultiplicationMessage& message) {
     const Hash32 digest = hash<"multiplication-matrix">(context, message.corrections);
     for (std::size_t k = 0; k < theta_.size(); ++k)
-      theta_[k] = Residue(hash<"multiplication-challenge">(digest, k));
+      theta_[k] = Factor(Residue(hash<"multiplication-challenge">(digest, k)));
   }
   Residue operator()(const Triple& row) const {
-    return theta_[0] * row[0] + theta_[1] * row[1] + row[2];
+    ProductSum sum(row[2]);
+    sum.add(theta_[0], row[0]);
+    sum.add(theta_[1], row[1]);
+    return sum.total();
   }
 
  private:
-  std::array<Residue, 2> theta_;
+  std::array<Factor, 2> theta_;
 };
 
 }  // namespace
@@ -73,12 +76,14 @@ class Fold {
 Residue receiver_factor(const ReceiverOts& ots) {
   const auto& weights = gadget();
   Residue out;
-  for (std::size_t n = 0; n < kOts; ++n) out += weights[n] & ots.choice(n);
+  for (std::size_t n = 0; n < kOts; ++n) out += weights[n].value() & ots.choice(n);
   return out;
 }
 
-ProductShares multiply_as_sender(const SenderOts& ots, const Hash32& session_id,
-                                 const Triple& inputs, MultiplicationMessage& message) {
+// Both sides are flattened, because a call costs about as much as the arithmetic in it.
+[[gnu::flatten]] ProductShares multiply_as_sender(const SenderOts& ots, const Hash32& session_id,
+                                                  const Triple& inputs,
+                                                  MultiplicationMessage& message) {
   const Hash32 context = hash<"multiplication">(session_id, ots.transcript);
   const Expander expand(tag<"multiplication-pad">(), context);
   const auto rows = std::make_unique<Rows>();
@@ -108,8 +113,8 @@ bool well_formed(const MultiplicationMessage& message) {
   return in_range(message.folded_inputs);
 }
 
-std::optional<ProductShares> multiply_as_receiver(const ReceiverOts& ots, const Hash32& session_id,
-                                                  const MultiplicationMessage& message) {
+[[gnu::flatten]] std::optional<ProductShares> multiply_as_receiver(
+    const ReceiverOts& ots, const Hash32& session_id, const MultiplicationMessage& message) {
   const Hash32 context = hash<"multiplication">(session_id, ots.transcript);
   const Expander expand(tag<"multiplication-pad">(), context);
   const Fold fold(context, message);

@@ -43,8 +43,7 @@ void transpose(Tile& tile) {
   for (std::size_t i = 0; i < 64; ++i) std::swap(tile[i].high, tile[i + 64].low);
   std::uint64_t left = 0xffffffff;
   for (std::size_t width = 32; width > 0; width /= 2, left ^= left << width) {
-    for (std::size_t i = 0; i < tile.size(); ++i) {
-      if ((i & width) != 0) continue;
+    for (std::size_t i = 0; i < tile.size(); i = (i + width + 1) & ~width) {
       const Block change =
           (Block{tile[i].low >> width, tile[i].high >> width} ^ tile[i + width]) & left;
       tile[i] ^= Block{change.low << width, change.high << width};
@@ -67,6 +66,7 @@ Tile fold(const Matrix& rows, const Challenge& challenge) {
   for (std::size_t p = 0; p < challenge.size(); ++p) {
     for (std::size_t shift = 0; shift < kBaseOts; ++shift) {
       if (challenge[p].bit(shift) == 0) continue;
+#pragma GCC unroll 16
       for (std::size_t m = 0; m < kBaseOts; ++m) product[shift + m] ^= rows[p][m];
     }
   }
@@ -79,12 +79,14 @@ Tile fold(const Matrix& rows, const Challenge& challenge) {
   return out;
 }
 
+// F of one column, by Horner's rule.
 Block fold(const ChoiceBits& choices, const Challenge& challenge) {
-  Matrix rows;  // with the choices as column 0
-  for (std::size_t p = 0; p < kTiles; ++p) {
-    for (std::size_t m = 0; m < kBaseOts; ++m) rows[p][m] = Block{1, 0} & choices[p].bit(m);
+  Block sum{};
+  for (std::size_t shift = kBaseOts; shift-- > 0;) {
+    sum = Block{sum.low << 1, sum.high << 1 | sum.low >> 63} ^ (Block{0x87, 0} & sum.bit(127));
+    for (std::size_t p = 0; p < challenge.size(); ++p) sum ^= choices[p] & challenge[p].bit(shift);
   }
-  return fold(rows, challenge)[0];
+  return sum ^ choices.back();
 }
 
 Hash32 transcript_of(const Hash32& matrix_digest, const ExtensionMessage& message) {

@@ -1,10 +1,10 @@
-// See seed_setup.h. A signer can compute its message k once it has the peer's message k-1.
+// See seed_setup.h.
 
 // The notation is in hashes.cpp.
 //
-// The caller gives both signers the same new 32-byte attempt id. They perform the same steps, and
-// each sends messages 0 to 4 in order. No secret is reused by a later attempt. In a list of two,
-// the signer with the lower id comes first.
+// The caller gives both signers the same new 32-byte attempt id. Both send a hello, and then they
+// take turns with messages 1 to 4, beginning with the higher id. No secret is reused by a later
+// attempt. In a list of two, the signer with the lower id comes first.
 //
 // Signer i draws the scalars d and b, and sends its peer j a hello:
 //
@@ -20,15 +20,29 @@
 //   key from i to j = H("channel-key", seed id, xy(d_i·D_j), i)
 //   zero seed = H("zero-seed", seed id, xy(d_i·D_j))
 //
-// The seeds can be used only after step 5 of base_ot.cpp, which follows the hellos. Both signers
-// also keep:
+// Each signer needs 128 OTs as sender and 128 as receiver. Only one direction takes curve
+// operations: the steps of base_ot.cpp, with the lower id as sender. The other's B is not used.
 //
-//   transcript = H("setup-transcript", bodies 0 to 4 of the lower id,
-//                  bodies 0 to 4 of the higher id)
+// The other direction is extended from those OTs (ePrint 2022/192): the hashed rows of an
+// extension are random OTs. Once the responses have passed their check, the lower id runs
+// ot_extension.cpp as receiver, with the context H("setup-extension", seed id). It sends that
+// message with its openings. The higher id checks the openings, and then the extension
+// ([extension]). For l from 0 to 127:
+//
+//   R(row) = the first 16 bytes of H("reverse-ot-key", OT digest, l, row)
+//   the lower id keeps x_0 as its Δ, and k_l = R(T_l)
+//   the higher id keeps k_l0 = R(Q_l) and k_l1 = R(Q_l ⊕ its Δ)
+//
+// A signer can use the seeds only after all its checks. Both signers also keep:
+//
+//   transcript = H("setup-transcript", both hello bodies, bodies 1 to 4)
 
 #include "common/crypto/dkls/seed_setup.h"
 
+#include <utility>
+
 #include "common/crypto/dkls/hashes.h"
+#include "common/crypto/dkls/ot_extension.h"
 #include "common/crypto/dkls/seed_material.h"
 #include "common/crypto/publish.h"
 #include "common/crypto/tagged_schnorr.h"
@@ -65,12 +79,15 @@ Statement statement_of(const Hash32& purpose, SignerId from, SignerId to, const 
   return {hash<"hello">(purpose, from, to, hello.channel_point, hello.ot_point), hello.proof};
 }
 
-std::span<std::uint8_t> body_of(SetupBodies& bodies, Kind kind) {
-  const std::array all{writable_bytes_of(bodies.hello), writable_bytes_of(bodies.choices),
-                       writable_bytes_of(bodies.challenges), writable_bytes_of(bodies.responses),
-                       writable_bytes_of(bodies.openings)};
-  ROULETTE_ASSERT(kind < kEnd);
-  return all[static_cast<std::size_t>(kind)];
+std::span<std::uint8_t> sealed_body_of(SetupBodies& bodies, Kind kind) {
+  const std::array all{writable_bytes_of(bodies.choices), writable_bytes_of(bodies.challenges),
+                       writable_bytes_of(bodies.responses), writable_bytes_of(bodies.last)};
+  ROULETTE_ASSERT(kind > Kind::Hello && kind < kEnd);
+  return all[static_cast<std::size_t>(kind) - 1];
+}
+
+Block reverse_key(const OtRows& ots, std::size_t index, Block offset = {}) {
+  return first_block(hash<"reverse-ot-key">(ots.transcript, index, ots.row(index) ^ offset));
 }
 
 }  // namespace
@@ -92,128 +109,140 @@ SeedMaterial& Seeds::material() {
 }
 
 struct SeedSetup::State {
+  explicit State(const Randomness& source) : random(source) {}
+
+  Erased<Randomness> random;
   Erased<SeedValues> values;
-  Secret<32> channel_secret;  // d
-  Erased<BaseOtSender> sender;
-  Erased<BaseOtReceiver> receiver;
-  Erased<SetupBodies> own, theirs;
+  Secret<32> channel_secret;        // d
+  Erased<BaseOtSender> sender;      // of the lower id
+  Erased<BaseOtReceiver> receiver;  // of the higher id
+  Erased<SetupBodies> bodies;
   Hash32 purpose{};
   Point peer_share;
-  Kind sending = Kind::Hello, expected = Kind::Hello;
-  std::size_t next_ot = 0;         // within the message that is being computed
+  bool hello_sent = false;
+  Kind next = Kind::Hello;         // at first, the peer's
   std::optional<Check> bad_hello;  // reported by the next step
 
-  [[nodiscard]] const SetupBodies& lower() const {
-    return values.self < values.peer ? own : theirs;
-  }
-  [[nodiscard]] const SetupBodies& higher() const {
-    return values.self < values.peer ? theirs : own;
+  [[nodiscard]] bool lower() const { return values.self < values.peer; }
+  [[nodiscard]] HelloBody& own_hello() { return bodies.hellos[lower() ? 0 : 1]; }
+  [[nodiscard]] HelloBody& peer_hello() { return bodies.hellos[lower() ? 1 : 0]; }
+  [[nodiscard]] bool awaits_peer() const {
+    if (bad_hello || next == kEnd) return false;
+    return next == Kind::Hello || lower() == (next == Kind::Choices || next == Kind::Responses);
   }
 
-  void draw_secrets(Randomness& random) {
+  void write_hello(const frost::SecretShare& share) {
     channel_secret = Secret<32>(random.next());
     sender.secret = Residue(random.next());
-    receiver.chosen.choices = first_block(random.next());
-    for (Residue& secret : receiver.secrets) secret = Residue(random.next());
-  }
-
-  void write_hello(const frost::SecretShare& share, const Hash32& aux) {
-    sender.point = public_point(sender.secret);
-    own.hello.channel_point = public_point(Residue(channel_secret.span())).serialize();
-    own.hello.ot_point = sender.point.serialize();
-    Statement statement = statement_of(purpose, values.self, values.peer, own.hello);
+    const Hash32 aux = random.next();
+    HelloBody& hello = own_hello();
+    hello.channel_point = public_point(Residue(channel_secret.span())).serialize();
+    hello.ot_point = public_point(sender.secret).serialize();
+    Statement statement = statement_of(purpose, values.self, values.peer, hello);
     statement.proof =
         sign_tagged(proof_tags(), Secret<32>(sender.secret.bytes()), statement.digest, aux).value();
-    own.hello.proof = statement.proof;
-    own.hello.signature =
+    hello.proof = statement.proof;
+    hello.signature =
         sign_tagged(signature_tags(), share.secret(), bytes_of(statement), aux).value();
-    publish(writable_bytes_of(own.hello));
+    publish(writable_bytes_of(hello));
   }
 
   bool receive_hello(ByteSpan message) {
     if (message.size() != 1 + sizeof(HelloBody) || Kind{message[0]} != Kind::Hello) return false;
-    memcpy(&theirs.hello, &message[1], sizeof(HelloBody));
-    const Statement statement = statement_of(purpose, values.peer, values.self, theirs.hello);
-    if (!verify_tagged(signature_tags(), peer_share, bytes_of(statement), theirs.hello.signature))
+    HelloBody& hello = peer_hello();
+    memcpy(&hello, &message[1], sizeof hello);
+    const Statement statement = statement_of(purpose, values.peer, values.self, hello);
+    if (!verify_tagged(signature_tags(), peer_share, bytes_of(statement), hello.signature))
       return false;
     bad_hello = derive_keys(statement);
     return true;
   }
 
   std::optional<Check> derive_keys(const Statement& statement) {
-    const auto channel_point = Point::parse(theirs.hello.channel_point);
-    const auto ot_point = Point::parse(theirs.hello.ot_point);
+    const auto channel_point = Point::parse(peer_hello().channel_point);
+    const auto ot_point = Point::parse(peer_hello().ot_point);
     if (!channel_point || !ot_point) return Check::Format;
     if (!verify_tagged(proof_tags(), *ot_point, statement.digest, statement.proof))
       return Check::BaseOtProof;
-    const Hash32 id = hash<"seed-id">(lower().hello, higher().hello);
+    const Hash32 id = hash<"seed-id">(bodies.hellos);
     const Coordinates shared = shared_point(Residue(channel_secret.span()), *channel_point);
     values.channel = Channel(id, shared, values.self, values.peer);
     values.zero_seed = hash<"zero-seed">(id, shared);
-    sender.context = hash<"base-ot">(id, values.self);
-    receiver.context = hash<"base-ot">(id, values.peer);
+    sender.context = receiver.context = hash<"base-ot">(id);
     receiver.sender_point = *ot_point;
     return std::nullopt;
   }
 
   bool receive(ByteSpan message) {
-    if (bad_hello || expected == kEnd) return false;
-    const bool accepted =
-        expected == Kind::Hello
-            ? receive_hello(message)
-            : !values.channel.open(expected, kNoRequest, message, body_of(theirs, expected));
-    if (accepted) expected = after(expected);
+    if (!awaits_peer()) return false;
+    const bool accepted = next == Kind::Hello ? receive_hello(message)
+                                              : !values.channel.open(next, kNoRequest, message,
+                                                                     sealed_body_of(bodies, next));
+    if (accepted) next = after(next);
     return accepted;
   }
 
-  Progress send() {
-    const auto body = body_of(own, sending);
-    publish(body);
-    Progress out;
-    if (sending == Kind::Hello) {
-      out.message.assign(1 + body.size(), static_cast<std::uint8_t>(Kind::Hello));
-      memcpy(&out.message[1], body.data(), body.size());
-    } else {
-      out.message = values.channel.seal(sending, kNoRequest, body);
-    }
-    sending = after(sending);
-    next_ot = 0;
-    return out;
+  [[nodiscard]] Hash32 extension_context() const {
+    return hash<"setup-extension">(values.channel.seed_id());
   }
 
-  Outcome<Progress> advance_ots() {
-    for (const std::size_t end = next_ot + kBaseOtsPerStep; next_ot < end; ++next_ot) {
-      if (sending == Kind::Choices) {
-        own.choices[next_ot] = receiver.choose(next_ot);
-      } else {
-        const auto challenge = sender.challenge(next_ot, theirs.choices[next_ot]);
-        if (!challenge) return Abort{Check::Format, values.peer};
-        own.challenges[next_ot] = *challenge;
-      }
-    }
-    return next_ot == kBaseOts ? send() : Progress{};
-  }
-
-  Outcome<Progress> finish() {
-    if (!receiver.verify(theirs.challenges, theirs.openings))
-      return Abort{Check::BaseOtOpening, values.peer};
-    values.transcript = hash<"setup-transcript">(lower(), higher());
+  // The lower id's seeds.
+  std::optional<Check> open_and_extend() {
+    const auto openings = sender.open(bodies.responses);
+    if (!openings) return Check::BaseOtResponse;
+    bodies.last.openings = *openings;
+    ReceiverOts ots;
+    extend_as_receiver(sender.keys, extension_context(), random, ots, bodies.last.extension);
     values.both = sender.keys;
+    values.chosen.choices = ots.choices[0];
+    for (std::size_t l = 0; l < kBaseOts; ++l) values.chosen.keys[l] = reverse_key(ots, l);
+    return std::nullopt;
+  }
+
+  // The higher id's seeds.
+  std::optional<Check> verify_and_extend() {
+    if (!receiver.verify(bodies.challenges, bodies.last.openings)) return Check::BaseOtOpening;
+    SenderOts ots;
+    if (!extend_as_sender(receiver.chosen, extension_context(), bodies.last.extension, ots))
+      return Check::Extension;
     values.chosen = receiver.chosen;
-    return Progress{{}, std::make_shared<Seeds>(values)};
+    for (std::size_t l = 0; l < kBaseOts; ++l)
+      values.both[l] = {reverse_key(ots, l), reverse_key(ots, l, ots.delta)};
+    return std::nullopt;
+  }
+
+  std::optional<Check> compute_next() {
+    if (next == Kind::Choices) bodies.choices = receiver.choose(random);
+    if (next == Kind::Challenges) {
+      const auto challenges = sender.challenge(bodies.choices);
+      if (!challenges) return Check::Format;
+      bodies.challenges = *challenges;
+    }
+    if (next == Kind::Responses) bodies.responses = receiver.respond(bodies.challenges);
+    if (next == Kind::Openings) return open_and_extend();
+    return next == kEnd && !lower() ? verify_and_extend() : std::nullopt;
   }
 
   Outcome<Progress> step() {
     if (bad_hello) return Abort{*bad_hello, values.peer};
-    if (sending == Kind::Choices || sending == Kind::Challenges) return advance_ots();
-    if (sending == kEnd) return finish();
-    if (sending == Kind::Responses) own.responses = receiver.respond(theirs.challenges);
-    if (sending == Kind::Openings) {
-      const auto openings = sender.open(theirs.responses);
-      if (!openings) return Abort{Check::BaseOtResponse, values.peer};
-      own.openings = *openings;
+    Progress out;
+    if (!std::exchange(hello_sent, true)) {
+      out.message.assign(1 + sizeof(HelloBody), static_cast<std::uint8_t>(Kind::Hello));
+      memcpy(&out.message[1], &own_hello(), sizeof(HelloBody));
+      return out;
     }
-    return send();
+    if (const auto failed = compute_next()) return Abort{*failed, values.peer};
+    if (next == kEnd) {
+      values.transcript = hash<"setup-transcript">(bodies.hellos, bodies.choices, bodies.challenges,
+                                                   bodies.responses, bodies.last);
+      out.seeds = std::make_shared<Seeds>(values);
+      return out;
+    }
+    const auto body = sealed_body_of(bodies, next);
+    publish(body);
+    out.message = values.channel.seal(next, kNoRequest, body);
+    next = after(next);
+    return out;
   }
 };
 
@@ -230,15 +259,15 @@ Outcome<SeedSetup> SeedSetup::start(const frost::Group& group, const frost::Secr
       group.public_shares()[self.value()] != share.public_share())
     return Abort{Check::Request};
   return erasing_stack([&]() -> Outcome<SeedSetup> {
-    auto state = std::make_unique<State>();
+    const Hash32 purpose =
+        hash<"setup">(group.id(), attempt, std::min(self, peer), std::max(self, peer));
+    auto state = std::make_unique<State>(Randomness(entropy, share.secret().span(), purpose));
     state->values.group = group.id();
     state->values.self = self;
     state->values.peer = peer;
     state->peer_share = Point::parse(group.public_shares()[peer.value()]).value();
-    state->purpose = hash<"setup">(group.id(), attempt, std::min(self, peer), std::max(self, peer));
-    Randomness random(entropy, share.secret().span(), state->purpose);
-    state->draw_secrets(random);
-    state->write_hello(share, random.next());
+    state->purpose = purpose;
+    state->write_hello(share);
     return SeedSetup(std::move(state));
   });
 }
@@ -248,7 +277,7 @@ bool SeedSetup::receive(ByteSpan message) {
 }
 
 bool SeedSetup::has_work() const {
-  return state_ && state_->sending <= state_->expected;
+  return state_ && (!state_->hello_sent || !state_->awaits_peer());
 }
 
 Outcome<Progress> SeedSetup::step() {

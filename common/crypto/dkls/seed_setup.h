@@ -57,7 +57,7 @@ class SeedSetup {
   // False, without any effect, unless this is the peer's authentic next message.
   [[nodiscard]] bool receive(ByteSpan message);
   [[nodiscard]] bool has_work() const;
-  // Does the curve operations of at most kBaseOtsPerStep OTs. An Abort ends the set-up.
+  // Computes one message, or the seeds. An Abort ends the set-up.
   [[nodiscard]] Outcome<Progress> step();
 
  private:
