@@ -38,9 +38,10 @@ inline constexpr std::size_t kQuorumsKept = 256;     // signer sets with their p
 inline constexpr std::size_t kMultiplicationsPerSigner = 16;
 inline constexpr Duration kRoundTimeout = seconds(1);  // without a message: cancelled
 inline constexpr std::size_t kRoundTimeoutDoublings = 3;
-inline constexpr Duration kFailedSetRetry = milliseconds(500);  // once all signer sets have failed
-// Set-up messages from one signer to another: twice what an honest signer may send.
-inline constexpr std::int64_t kRelayedSetupBurst = 80;
-inline constexpr Duration kRelayedSetupInterval = milliseconds(25);
+inline constexpr Duration kFailedSetRetry = milliseconds(500);   // once all signer sets have failed
+inline constexpr Duration kQuorumHeadStart = milliseconds(250);  // its set-ups before all others
+// Set-up messages from one signer to another. An honest signer may send 24, and then 12 a second.
+inline constexpr std::int64_t kRelayedSetupBurst = 32;
+inline constexpr Duration kRelayedSetupInterval = milliseconds(50);
 
 }  // namespace roulette::limits

@@ -19,7 +19,8 @@ class SeedLinks {
   SeedLinks(const crypto::SigningGroup& group, SignerPool& signers);
 
   void reported(SignerId by, const std::vector<wire::SeedId>& seeds);
-  // For each pair of this signer that is not linked, if both can serve.
+  // For each pair of this signer that is not linked, if both can serve. While no quorum is linked,
+  // the pairs of one quorum get a head start of limits::kQuorumHeadStart.
   void request_setups(Step& s, SignerId id);
   void relay(Step& s, SignerId from, const wire::SetupMessage& message);
 
@@ -34,8 +35,14 @@ class SeedLinks {
     return std::size_t{of.value()} * size_ + peer.value();
   }
 
+  // The t signers that can serve and have the most links among them, or all if they are fewer.
+  [[nodiscard]] std::vector<SignerId> best_linked(Instant now) const;
+  [[nodiscard]] std::size_t links_with(SignerId id, const std::vector<SignerId>& others) const;
+
   SignerPool& signers_;
-  std::uint16_t size_;  // zero unless the scheme is interactive
+  std::size_t threshold_;
+  std::optional<Instant> unlinked_since_;  // since when t signers can serve, but lack a link
+  std::uint16_t size_;                     // zero unless the scheme is interactive
   std::vector<Side> sides_;
 };
 

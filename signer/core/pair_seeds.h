@@ -31,7 +31,7 @@ class PairSeeds {
     bool replaced = false;  // a pair has new seeds, and its old ones are erased
   };
   [[nodiscard]] bool has_work() const;
-  // One step of one set-up, so that sessions are served in between.
+  // One message of one set-up, so that pings are answered in between.
   [[nodiscard]] Worked work(Instant now, Effects& out);
 
   void forget(ConnectionId relay);  // ends the set-ups that it relayed

@@ -155,10 +155,14 @@ void Signer::State::on_session_cancel(ConnectionId id, const wire::SessionCancel
               denied(wire::RefusalReason::SessionEnded, "the coordinator cancelled it"), out);
 }
 
-void Signer::State::work_on_rounds(Effects& out) {
+void Signer::State::work_on_setup(Effects& out) {
   PairSeeds::Worked worked = seeds.work(last_step, out);
   if (worked.send) push(*std::move(worked.send), out);
   if (worked.replaced) announce_seeds(out);
+}
+
+void Signer::State::work_on_rounds(Effects& out) {
+  work_on_setup(out);
   end_sessions([this](const OpenSession& open) { return open.expires <= last_step; },
                denied(wire::RefusalReason::SessionEnded, "no message came in time"), out);
 }

@@ -256,6 +256,12 @@ void Signer::State::finish_drain(Effects& out) {
 }
 
 void Signer::State::on(const MessageReceived& event, EntropySource& entropy, Effects& out) {
+  // Set-ups go before sessions. Otherwise an overloaded cluster loses links faster than it makes
+  // them.
+  if (std::holds_alternative<wire::SignRequest>(event.message) ||
+      std::holds_alternative<wire::RoundMessage>(event.message)) {
+    while (seeds.has_work()) work_on_setup(out);
+  }
   // The host may have read the message before it saw our CloseConnection.
   const ConnectionId id = event.connection;
   if (!connections.contains(id)) return;

@@ -95,6 +95,7 @@ struct Signer::State {
   void third_round(ConnectionId id, OpenSession& open, Effects& out);
   void fail(ConnectionId id, const OpenSession& open, const crypto::dkls::Abort& abort,
             Effects& out);
+  void work_on_setup(Effects& out);   // one step, if a set-up has work
   void work_on_rounds(Effects& out);  // a step of a set-up, and the end of idle sessions
   [[nodiscard]] std::optional<Instant> rounds_deadline() const;
   void stop_rounds(const Denied& why, Effects& out);  // erases all seeds and sessions

@@ -202,6 +202,20 @@ TEST_CASE("a dkls signer repeats no set-up that just ended, and limits those wit
   CHECK(request_for_another_start(30) + request_for_another_start(31) == 1);
 }
 
+TEST_CASE("a dkls signer works on its set-ups before it starts a session") {
+  TwoSigners two;
+  two.set_up();
+  const wire::SignRequest first = two.ask(payment(1));
+  wire::SignRequest second = first;
+  ++second.attempt[0];
+  SignerHost& host = two.hosts[0];
+  host.receive(two.links[0], wire::SetupRequest{SignerId(2), BootId({1})});
+  host.receive(two.links[0], second);
+  const auto next = [&] { return host.take(two.links[0]).value_or(wire::Message{}); };
+  CHECK(std::holds_alternative<wire::SetupMessage>(next()));
+  CHECK(std::holds_alternative<wire::RoundMessage>(next()));
+}
+
 TEST_CASE("a coordinator cannot start a dkls set-up in a signer's name") {
   TwoSigners two;
   two.hosts[0].receive(two.links[0], wire::SetupRequest{SignerId(1), two.hosts[1].boot()});
