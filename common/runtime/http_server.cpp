@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
@@ -16,6 +17,7 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -44,6 +46,11 @@ using Parser = http::request_parser<http::string_body>;
 using Answer = http::response<http::string_body>;
 
 constexpr std::size_t kDiscardBytes = 64 * 1024;
+constexpr std::size_t kRequestsPerTurn = 32;
+// Few enough that a new connection is read before later ones crowd it out.
+constexpr std::size_t kConnectionsPerTurn = 8;
+// Of a client that does not read, the kernel would otherwise take megabytes of answers (tcp(7)).
+constexpr int kUnsentBytes = 64 * 1024;
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 enum class Part { Path, Query };
 
@@ -145,6 +152,8 @@ struct HttpServer::State : std::enable_shared_from_this<HttpServer::State> {
   std::unique_ptr<Acceptor> acceptor;
   Timer accept_timer;
   std::set<std::shared_ptr<Session>> sessions;
+  std::deque<std::weak_ptr<Session>> line;  // their next request is here already
+  bool accept_backlog = false;              // more connections may wait than one turn took
   std::uint64_t last_request = 0;
   std::uint64_t last_session = 0;
   std::size_t in_flight = 0;
@@ -156,6 +165,7 @@ struct HttpServer::State : std::enable_shared_from_this<HttpServer::State> {
   void accept();
   void accepted(Socket socket);
   bool make_room();
+  void serve_line();
   void count(int status);
   void announce(const std::string& subject, PointWhen when);
 };
@@ -188,6 +198,7 @@ struct HttpServer::State::Session : std::enable_shared_from_this<Session> {
   std::function<void()> on_taken;
 
   void read_next();
+  void join_line();
   void read_message();
   void on_header(const error_code& error);
   void read_body();
@@ -263,6 +274,7 @@ Result<std::uint16_t> HttpServer::State::listen(const std::string& address, std:
   if (!error) (void)::fcntl(made->native_handle(), F_SETFD, FD_CLOEXEC);
   if (!error) (void)made->set_option(asio::socket_base::reuse_address(true), error);
   if (!error) (void)made->bind(tcp::endpoint(ip, port), error);
+  if (!error) (void)made->non_blocking(true, error);
   if (!error) (void)made->listen(asio::socket_base::max_listen_connections, error);
   if (error) {
     return Error{ErrorKind::Network, "cannot listen on " + where + ": " + error.message()};
@@ -281,7 +293,13 @@ void HttpServer::State::accept() {
       if (error.value() == EMFILE || error.value() == ENFILE) self->make_room();
       return self->accept_timer.arm(self->loop.now() + kAcceptRetryDelay);
     }
-    self->accepted(std::move(socket));
+    error_code none_waits;
+    for (std::size_t taken = 1; !none_waits; ++taken) {
+      self->accepted(std::move(socket));
+      self->accept_backlog = taken == kConnectionsPerTurn;
+      if (self->accept_backlog) break;
+      socket = self->acceptor->accept(none_waits);
+    }
     if (self->acceptor) self->accept();
   });
 }
@@ -293,6 +311,8 @@ void HttpServer::State::accepted(Socket socket) {
   (void)::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
   error_code ignored;
   (void)socket.set_option(tcp::no_delay(true), ignored);
+  (void)::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytes,
+                     sizeof kUnsentBytes);
   const tcp::endpoint from = socket.remote_endpoint(ignored);
   const auto session = std::make_shared<Session>(shared_from_this(), std::move(socket));
   session->number = ++last_session;
@@ -324,6 +344,20 @@ bool HttpServer::State::make_room() {
   return true;
 }
 
+// Clients that pipeline or flood get a bounded part of each turn of the loop. Otherwise they would
+// delay the peers' heartbeats, and the first request of a new connection, such as a probe.
+void HttpServer::State::serve_line() {
+  loop.post([self = shared_from_this()] {
+    const std::size_t most = std::exchange(self->accept_backlog, false) ? 1 : kRequestsPerTurn;
+    for (std::size_t i = 0; i < most && !self->line.empty(); ++i) {
+      const auto session = self->line.front().lock();
+      self->line.pop_front();
+      if (session && session->open) session->read_message();
+    }
+    if (!self->line.empty()) self->serve_line();
+  });
+}
+
 void HttpServer::State::count(int status) {
   if (options.metrics == nullptr) return;
   Counter*& counter = by_status[status];
@@ -346,17 +380,24 @@ HttpServer::State::Session::Session(std::shared_ptr<State> owner, Socket taken)
 
 // Waits for the first byte under the idle limit, then reads under the read limit.
 void HttpServer::State::Session::read_next() {
+  const bool first = !parser;
   parser.emplace();
   parser->body_limit(server->options.body_bytes);
   parser->header_limit(static_cast<std::uint32_t>(server->options.header_bytes));
   since = server->loop.now();
-  if (buffer.size() > 0) return read_message();
+  if (buffer.size() > 0) return join_line();
   timer.arm(server->loop.now() + server->options.idle_timeout);
-  socket.async_wait(Socket::wait_read, [self = shared_from_this()](const error_code& error) {
+  socket.async_wait(Socket::wait_read, [self = shared_from_this(), first](const error_code& error) {
     if (!self->open) return;
     if (error) self->close();
-    else self->read_message();
+    else if (first) self->read_message();
+    else self->join_line();
   });
+}
+
+void HttpServer::State::Session::join_line() {
+  server->line.push_back(weak_from_this());
+  if (server->line.size() == 1) server->serve_line();
 }
 
 void HttpServer::State::Session::read_message() {

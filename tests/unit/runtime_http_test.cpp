@@ -477,6 +477,25 @@ TEST_CASE("pipelined requests are answered in order") {
   CHECK(got.find("</2>") != std::string::npos);
 }
 
+TEST_CASE("clients that pipeline and never read do not all go before a new client") {
+  Pair pair;
+  pair.answer_at_once();
+  constexpr std::size_t kCrowd = 300;
+  std::string many;
+  for (int i = 0; i < 50; ++i) many += "GET /crowd HTTP/1.1\r\n\r\n";
+  std::vector<int> clients;
+  for (std::size_t i = 0; i <= kCrowd; ++i) clients.push_back(dial(pair.port));
+  REQUIRE(pair.loop.run_until([&] { return pair.open_connections() == kCrowd + 1; }, kPatience));
+  for (std::size_t i = 0; i < kCrowd; ++i) send_text(clients[i], many);
+  REQUIRE(pair.wait_requests(3 * kCrowd));
+  const auto before = std::ssize(pair.requests);
+  send_text(clients.back(), "GET /probe HTTP/1.1\r\n\r\n");
+  const auto probe = [&] { return std::ranges::find(pair.requests, "/probe", &HttpRequest::path); };
+  REQUIRE(pair.loop.run_until([&] { return probe() != pair.requests.end(); }, kPatience));
+  CHECK(probe() - pair.requests.begin() - before < std::ssize(clients) / 2);
+  for (const int client : clients) ::close(client);
+}
+
 TEST_CASE("idle and slow connections over the bound keep no client out: the oldest gives way") {
   Pair pair({.connections = 2});
   pair.answer_at_once();
