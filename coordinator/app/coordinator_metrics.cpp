@@ -140,6 +140,8 @@ std::string CoordinatorMetrics::text(const Gauges& now, bool ready) {
       "Signers whose journal does not hold what the ledger keeps", number(now.quarantined.size()));
   set("roulette_coordinator_open_requests", "Client requests without an answer",
       number(now.open_requests));
+  set("roulette_coordinator_queued_requests", "New keys that wait for admission",
+      number(now.queued_requests));
   set("roulette_coordinator_pending_withdrawals", "Withdrawals neither settled nor rejected",
       number(now.unfinished));
   set("roulette_coordinator_open_sessions", "Signing sessions without a result",

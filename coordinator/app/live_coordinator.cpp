@@ -14,9 +14,11 @@
 #include "common/runtime/clients_file.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
+#include "common/wire/idempotency_key.h"
 #include "coordinator/app/api.h"
 #include "coordinator/app/openapi_text.h"
 #include "coordinator/app/routes.h"
+#include "coordinator/core/clients.h"
 #include "coordinator/core/limits.h"
 
 namespace roulette::coordinator {
@@ -27,6 +29,8 @@ using runtime::PointEffect;
 using runtime::PointWhen;
 
 constexpr std::size_t kMaxTokenBytes = 4096;
+static_assert(limits::kMaxHttpRequests + limits::kHttpRequestsForRetries <
+              runtime::kMaxHttpServerConnections);  // the rest is for probes
 
 // By its key in the configuration.
 const char* node_name(std::size_t node) {
@@ -155,6 +159,7 @@ void LiveCoordinator::on_api(const runtime::HttpRequest& request,
     return refuse("unauthorized", *problem, respond);
   const Token& token = *std::get<const Token*>(holder);
   if (const auto problem = tokens_->take(token, now())) return refuse("limited", *problem, respond);
+  if (!has_place_for(request)) return refuse("limited", overloaded(), respond);
   auto parsed = parse_request(request, runtime::wall_clock_us());
   if (const auto* problem = std::get_if<Problem>(&parsed))
     return refuse("malformed", *problem, respond);
@@ -172,6 +177,13 @@ void LiveCoordinator::on_api(const runtime::HttpRequest& request,
   requests_.emplace(id,
                     OpenRequest{respond, now(), request_kind(body), token.scope, token.accounts});
   step(ClientRequest{id, body});
+}
+
+bool LiveCoordinator::has_place_for(const runtime::HttpRequest& request) const {
+  if (requests_.size() < limits::kMaxHttpRequests) return true;
+  if (requests_.size() >= limits::kMaxHttpRequests + limits::kHttpRequestsForRetries) return false;
+  const auto key = wire::parse_idempotency_key(request.header("idempotency-key"));
+  return key && machine_->knows(*key);
 }
 
 void LiveCoordinator::refuse(const char* kind, const Problem& problem,

@@ -48,6 +48,7 @@ class LiveCoordinator final
 
   void on_http(const runtime::HttpRequest& request, const runtime::HttpResponder& respond) override;
   void on_api(const runtime::HttpRequest& request, const runtime::HttpResponder& respond);
+  [[nodiscard]] bool has_place_for(const runtime::HttpRequest& request) const;
   void refuse(const char* kind, const Problem& problem, const runtime::HttpResponder& respond);
   void on_node(std::uint64_t call, const NodeCallBody& order, Instant begun,
                NodeAnswerBody answer);

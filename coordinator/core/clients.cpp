@@ -1,7 +1,7 @@
 // The life of a client's request, and the problems it can end in (docs/cluster/api.md lists them).
 //
-// Invariant: open_, due_ and waiting_ name the same requests; a reply removes the request from all
-// three.
+// Invariant: due_ names the requests of open_, and queue_ and waiting_ some of them; a reply
+// removes the request from all four.
 #include "coordinator/core/clients.h"
 
 #include <algorithm>
@@ -14,10 +14,6 @@ namespace {
 Problem draining() {
   return {503, "draining", "This coordinator is stopping",
           "Nothing was proposed by this request; ask another coordinator with the same key.", 1};
-}
-Problem overloaded() {
-  return {503, "overloaded", "Too many requests are open",
-          "Nothing was proposed by this request; try again with the same key.", 1};
 }
 Problem no_ledger() {
   return {503, "ledger-unavailable", "The ledger does not answer",
@@ -84,15 +80,20 @@ bool reached_broadcast(const wire::WithdrawalView& view) {
 
 }  // namespace
 
-void Clients::request(Step& s, RequestId request, const ClientRequestBody& body,
-                      const Standing& standing) {
-  if (standing.draining) return s.reply(request, draining());
+Problem overloaded() {
+  return {503, "overloaded", "This coordinator has too much work",
+          "Nothing was proposed by this request; try again later with the same key.", 1};
+}
+
+void Clients::request(Step& s, RequestId request, const ClientRequestBody& body, bool stopping) {
+  if (stopping) return s.reply(request, draining());
   // A command outlives its client: both count against the bound.
   if (open_.size() >= limits::kMaxOpenRequests ||
       ledger_.pending() >= 2 * limits::kMaxOpenRequests) {
     return s.reply(request, overloaded());
   }
   if (!ledger_.expected(s.now)) return s.reply(request, no_ledger());
+  if (open_.size() >= limits::kCrowdedRequests) end_oldest_wait(s);
   const Instant due = s.now + limits::kClientPatience;
   open_.emplace(request, Open{body, s.now, due, std::nullopt});
   due_.insert({due, request});
@@ -100,8 +101,7 @@ void Clients::request(Step& s, RequestId request, const ClientRequestBody& body,
     Clients& self;
     Step& s;
     RequestId request;
-    const Standing& standing;
-    void operator()(const CreateWithdrawal& wanted) { self.create(s, request, wanted, standing); }
+    void operator()(const CreateWithdrawal&) { self.queue_.insert(request); }
     void operator()(const GetWithdrawal& get) {
       self.ledger_.query(s, wire::QueryById{get.id}, ForClient{request});
     }
@@ -116,22 +116,59 @@ void Clients::request(Step& s, RequestId request, const ClientRequestBody& body,
       self.ledger_.query(s, wire::QueryEvents{get.id}, ForClient{request});
     }
   };
-  std::visit(Visit{*this, s, request, standing}, body);
+  std::visit(Visit{*this, s, request}, body);
 }
 
-void Clients::create(Step& s, RequestId request, const CreateWithdrawal& wanted,
-                     const Standing& standing) {
+// A client that waits for `broadcast` may have hung up long ago, and has its 202 in any case.
+void Clients::end_oldest_wait(Step& s) {
+  if (waiting_.empty()) return;
+  const auto oldest =
+      std::ranges::find_if(open_, [](const auto& one) { return one.second.waiting.has_value(); });
+  finish(s, oldest->first, WithdrawalAnswer{202, *oldest->second.waiting});
+}
+
+// All at once, so that their reads share a barrier: one for each would take the CPU from payments.
+void Clients::shed(Step& s) {
+  if (queue_.empty()) return;
+  const Duration age = s.now - open_.at(*queue_.begin()).arrived;
+  const auto most = is_overloaded(s.now) ? limits::kOverloadedQueue : limits::kMaxAdmissionQueue;
+  if (age < limits::kMaxAdmissionWait && queue_.size() < most) return;
+  overloaded_until_ = s.now + limits::kMaxAdmissionWait;
+  for (const RequestId request : std::exchange(queue_, {})) {
+    open_.at(request).shed = true;
+    look_up(s, request);
+  }
+}
+
+// Proposes nothing. Only a key that the ledger knows gets more than a 503.
+void Clients::look_up(Step& s, RequestId request) {
+  const auto& wanted = std::get<CreateWithdrawal>(open_.at(request).body);
+  ledger_.query(s, wire::QueryByKey{wanted.payment.key}, ForClient{request});
+}
+
+bool Clients::denied(Step& s, RequestId request, const CreateWithdrawal& wanted) {
+  if (!config_.clients) return false;
+  const auto no = config_.clients->check(wanted.payment, wanted.client);
+  if (no) finish(s, request, not_the_clients(*no));
+  return no.has_value();
+}
+
+void Clients::skip_queue_if_known(Step& s, RequestId request) {
+  if (!queue_.contains(request)) return;
+  Open& open = open_.at(request);
+  const std::string& key = std::get<CreateWithdrawal>(open.body).payment.key;
+  if (!working_.knows(wire::withdrawal_id_of(key))) return;
+  queue_.erase(request);
+  open.shed = true;
+  look_up(s, request);
+}
+
+void Clients::admit_next(Step& s, bool quorum) {
+  const RequestId request = queue_.extract(queue_.begin()).value();
+  const auto& wanted = std::get<CreateWithdrawal>(open_.at(request).body);
   const wire::PaymentRequest& payment = wanted.payment;
-  if (config_.clients) {
-    const auto no = config_.clients->check(payment, wanted.client);
-    if (no) return finish(s, request, not_the_clients(*no));
-  }
-  if (!standing.quorum) {
-    // Before anything is proposed. Only a key the ledger knows already gets more than a
-    // 503.
-    ledger_.query(s, wire::QueryByKey{payment.key}, ForClient{request});
-    return;
-  }
+  if (denied(s, request, wanted)) return;
+  if (!quorum) return look_up(s, request);
   wire::Withdraw command;
   command.id = wire::withdrawal_id_of(payment.key);
   command.key = payment.key;
@@ -175,7 +212,9 @@ void Clients::answered(Step& s, RequestId request, const wire::LedgerAnswer& ans
     return finish(s, request, PageAnswer{list->query, answer.page, answer.index});
   }
   if (const auto* wanted = std::get_if<CreateWithdrawal>(&at->second.body)) {
-    if (!answer.view) return finish(s, request, quorum_lost());
+    const bool shed = at->second.shed;
+    if (!answer.view) return finish(s, request, shed ? overloaded() : quorum_lost());
+    if (shed && denied(s, request, *wanted)) return;
     if (answer.view->payload_digest != digest_of(wanted->payment))
       return finish(s, request, key_reused());
     return answer_create(s, request, *answer.view);
@@ -225,6 +264,7 @@ void Clients::tick(Step& s) {
 }
 
 void Clients::drain(Step& s) {
+  while (!queue_.empty()) finish(s, *queue_.begin(), draining());
   std::vector<RequestId> patient;
   for (const auto& [request, open] : open_) {
     if (open.waiting) patient.push_back(request);
@@ -239,7 +279,9 @@ void Clients::abandon(Step& s) {
 
 std::optional<Instant> Clients::next_deadline() const {
   if (due_.empty()) return std::nullopt;
-  return due_.begin()->first;
+  if (queue_.empty()) return due_.begin()->first;
+  const Instant too_old = open_.at(*queue_.begin()).arrived + limits::kMaxAdmissionWait;
+  return std::min(due_.begin()->first, too_old);
 }
 
 void Clients::gone(RequestId request) {
@@ -255,6 +297,7 @@ void Clients::forget(RequestId request) {
   const auto at = open_.find(request);
   if (at == open_.end()) return;
   due_.erase({at->second.due, request});
+  queue_.erase(request);
   if (at->second.waiting) {
     const auto waiting = waiting_.find(at->second.waiting->id);
     waiting->second.erase(request);

@@ -21,6 +21,9 @@ void Coordinator::step(Instant now, const Event& event, EntropySource&, Effects&
 std::optional<Instant> Coordinator::next_deadline() const {
   return machine_->next_deadline();
 }
+bool Coordinator::knows(const std::string& key) const {
+  return machine_->knows(wire::withdrawal_id_of(key));
+}
 Gauges Coordinator::gauges() const {
   return machine_->gauges();
 }

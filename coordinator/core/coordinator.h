@@ -45,6 +45,7 @@ struct CoordinatorConfig {
   Cadence cadence;
   // Whose requests are proposed; nothing: everybody's.
   std::shared_ptr<const wire::ClientList> clients = nullptr;
+  std::size_t least_admitted = limits::kLeastAdmitted;  // see admission.h
 };
 
 // ---- events ----
@@ -232,6 +233,7 @@ using Effects = std::vector<Effect>;
 
 struct Gauges {
   std::size_t open_requests = 0;
+  std::size_t queued_requests = 0;  // of them, new keys that wait for admission
   std::size_t unfinished = 0;
   std::size_t open_sessions = 0;
   std::size_t known_signers = 0;
@@ -262,6 +264,8 @@ class Coordinator {
   void step(Instant now, const Event& event, EntropySource& entropy, Effects& out);
   [[nodiscard]] std::optional<Instant> next_deadline() const;
   [[nodiscard]] Gauges gauges() const;
+  // Whether this is the key of a withdrawal that is unfinished or finished recently.
+  [[nodiscard]] bool knows(const std::string& key) const;
 
  private:
   struct Machine;

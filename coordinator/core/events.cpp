@@ -32,7 +32,9 @@ void Coordinator::Machine::on(Step& s, const Started&) {
 }
 
 void Coordinator::Machine::on(Step& s, const ClientRequest& event) {
-  clients_.request(s, event.request, event.body, {draining_since_.has_value(), quorum(s.now)});
+  clients_.request(s, event.request, event.body, draining_since_.has_value());
+  admit(s);
+  clients_.skip_queue_if_known(s, event.request);
 }
 
 void Coordinator::Machine::on(Step&, const ClientGone& event) {
@@ -123,6 +125,7 @@ void Coordinator::Machine::from_signer(Step& s, SignerId from, const wire::Messa
   } else if (const auto* response = std::get_if<wire::SignResponse>(&message)) {
     auto complete = signing_.share(s, from, *response);
     if (!complete) return;
+    admission_.was_signed(s.now);
     const WithdrawalId id = complete->withdrawal_id;
     const WorkingSet::Item* item = working_.find(id);
     if (ROULETTE_MUTANT("own-aggregate-sent") && item != nullptr)
@@ -181,16 +184,23 @@ void Coordinator::Machine::answered(Step& s, const Purpose& purpose,
 
 void Coordinator::Machine::feed(Step& s, const wire::LedgerFeed& feed) {
   const auto tip = working_.tip();
+  const bool listing = feed.first || !working_.synced();
   working_.begin_frame(feed);
   for (const wire::WithdrawalView& view : feed.changed) learn(s, view, feed.index);
   working_.end_frame(feed);
+  // A new listing leaves out what has finished meanwhile.
+  if (listing && working_.synced())
+    for (const WithdrawalId& id : signing_.jobs()) touched_.insert(id);
   if (working_.tip() == tip) return;
   broadcaster_.block_seen();
   compare_chain(s);
 }
 
 void Coordinator::Machine::learn(Step& s, const wire::WithdrawalView& view, std::uint64_t index) {
-  if (!working_.learn(view, index, s.now)) return;
+  const bool unsigned_yet = view.signed_tx.empty() && view.reject == wire::RejectReason::None;
+  if (unsigned_yet && working_.synced() && !working_.knows(view.id))
+    takeover_.seen_at_work(view.owner, s.now);
+  if (!working_.learn(view, index, s.now, takeover_.took_over(view.id))) return;
   touched_.insert(view.id);
   // Another coordinator has told it meanwhile, or a block has.
   if (view.state != wire::WithdrawalState::Signed && ledger_.drop_news(view.id))

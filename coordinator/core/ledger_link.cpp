@@ -11,6 +11,13 @@
 #include "common/base/mutants.h"
 
 namespace roulette::coordinator {
+namespace {
+
+bool is_for_payment(const Purpose& purpose) {
+  return std::holds_alternative<ForClient>(purpose) || std::holds_alternative<ForSigned>(purpose);
+}
+
+}  // namespace
 
 void LedgerLink::connected(Step& s, ConnectionId connection, LedgerId replica) {
   const auto known = replicas_.find(replica);
@@ -115,6 +122,7 @@ void LedgerLink::add_command(Step& s, wire::CommandBody body, Purpose purpose) {
   pending.message = wire::LedgerSubmit{number, std::move(command)};
   pending.purpose = purpose;
   ++pending_commands_;
+  if (is_for_payment(purpose)) ++pending_payments_;
   add(s, number, std::move(pending));
 }
 
@@ -263,7 +271,10 @@ std::optional<LedgerId> LedgerLink::replica_of(ConnectionId connection) const {
 std::optional<Purpose> LedgerLink::finish(std::uint64_t request) {
   const auto at = pending_.find(request);
   const Purpose purpose = at->second.purpose;
-  if (std::holds_alternative<wire::LedgerSubmit>(at->second.message)) --pending_commands_;
+  if (std::holds_alternative<wire::LedgerSubmit>(at->second.message)) {
+    --pending_commands_;
+    if (is_for_payment(purpose)) --pending_payments_;
+  }
   due_.erase({at->second.due, request});
   pending_.erase(at);
   if (std::holds_alternative<ForProbe>(purpose)) probing_ = false;

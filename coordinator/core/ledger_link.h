@@ -81,6 +81,8 @@ class LedgerLink {
   [[nodiscard]] std::size_t pending() const { return pending_.size(); }
   // Commands without their answer; reads do not count.
   [[nodiscard]] std::size_t pending_commands() const { return pending_commands_; }
+  // Of them, new withdrawals and signatures.
+  [[nodiscard]] std::size_t pending_payments() const { return pending_payments_; }
   // True once each time the followed replica changed: the working set must be read anew.
   [[nodiscard]] bool take_followed_changed();
 
@@ -127,6 +129,7 @@ class LedgerLink {
   std::map<std::uint64_t, Pending> pending_;
   std::set<std::pair<Instant, std::uint64_t>> due_;
   std::size_t pending_commands_ = 0;
+  std::size_t pending_payments_ = 0;
   std::map<WithdrawalId, wire::Broadcast> news_;  // at most one an unfinished withdrawal
   Instant news_due_;                              // while there is any
   bool probing_ = false;

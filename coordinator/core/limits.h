@@ -33,6 +33,20 @@ inline constexpr Duration kJournalRecheck =
 inline constexpr std::size_t kFinishedKept = 16384;  // half a minute of withdrawals at full load
 inline constexpr std::size_t kQuorumsKept = 256;     // signer sets with their parsed shares
 
+// Admission (admission.h). New keys beyond the work in progress wait in a queue.
+inline constexpr Duration kQueueTarget = milliseconds(500);  // from proposal to signature
+inline constexpr std::size_t kLeastAdmitted = 32;            // in progress, however slow signing is
+inline constexpr std::size_t kBacklogAdmitted = 256;         // waiting for coins, and for the node
+inline constexpr Duration kBacklogOfOutage = seconds(5);     // an older backlog is no overload
+inline constexpr std::size_t kMaxUnsentWithdrawals = 8192;   // accepted, and not yet at a node
+inline constexpr Duration kMaxAdmissionWait = seconds(1);    // then the queue is refused
+inline constexpr std::size_t kMaxAdmissionQueue = 256;
+inline constexpr std::size_t kOverloadedQueue = 64;  // the same, within that wait after a refusal
+// Each open request takes one of the HTTP server's connections, and probes need some too.
+inline constexpr std::size_t kCrowdedRequests = 384;  // from here on, `Prefer: wait` is cut short
+inline constexpr std::size_t kMaxHttpRequests = 448;
+inline constexpr std::size_t kHttpRequestsForRetries = 32;  // beyond that, for recent keys only
+
 // Of an interactive scheme. A session has one multiplication per peer and input, which sends 62 kB
 // to each member. A signer with so many open gets no more, so that all fit its send queue.
 inline constexpr std::size_t kMultiplicationsPerSigner = 16;

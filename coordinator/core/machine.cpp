@@ -30,7 +30,8 @@ Coordinator::Machine::Machine(CoordinatorConfig configuration)
       takeover_(config_.id, config_.cadence),
       broadcaster_(working_),
       chain_(ledger_),
-      clients_(config_, ledger_) {}
+      admission_(config_, working_),
+      clients_(config_, ledger_, working_) {}
 
 void Coordinator::Machine::step(Step& s, const Event& event) {
   if (drained_) {
@@ -45,6 +46,7 @@ void Coordinator::Machine::step(Step& s, const Event& event) {
   if (!started_) return;
   tick(s);
   work(s);
+  admit(s);
   issue_wishes(s);
   report_readiness(s);
   if (draining_since_) drain(s);
@@ -82,13 +84,28 @@ void Coordinator::Machine::tick(Step& s) {
   if (next_poll() > s.now) return;
   polled_at_ = s.now;
   if (!draining_since_) poll(s);
-  if (signing_.full()) crowded_out_.clear();  // who still waits comes again below
+  // Only what time alone can bring forward: nothing that waits for coins, a quorum or the node.
   // What is with the node is the sweep's, and what is in a block the feed's.
-  for (const auto state : {State::Requested, State::Planned, State::Signed}) {
-    const std::set<WithdrawalId>& waiting = working_.in_state(state);
-    touched_.insert(waiting.begin(), waiting.end());
+  const auto revisit = [this](State state) {
+    touched_.insert(working_.in_state(state).begin(), working_.in_state(state).end());
+  };
+  if (node_up_) revisit(State::Signed);
+  if (!quorum(s.now)) return;
+  if (signing_.full()) crowded_out_.clear();  // who still waits comes again
+  revisit(State::Planned);
+}
+
+// Without a quorum nothing is proposed, so no request needs room. But signers that have too much
+// work also fall silent for a moment, so a full coordinator waits that long before it says so.
+void Coordinator::Machine::admit(Step& s) {
+  const bool quorate = quorum(s.now);
+  if (quorate) quorum_lost_from_ = s.now + limits::kSignerSilent;
+  while (clients_.queued() > 0) {
+    if (s.now < quorum_lost_from_ &&
+        !admission_.has_room(ledger_.pending_payments(), signing_.active(), s.now))
+      return clients_.shed(s);
+    clients_.admit_next(s, quorate);
   }
-  for (const WithdrawalId& id : signing_.jobs()) touched_.insert(id);
 }
 
 void Coordinator::Machine::work(Step& s) {
@@ -123,12 +140,7 @@ void Coordinator::Machine::sign(Step& s, const WorkingSet::Item& item) {
     crowded_out_.emplace(item.since, view.id);
     return;
   }
-  // Where ours wait for the signers too, a live owner's line that moves is none of its failing, and
-  // help would have them sign everything twice. Sessions of several rounds cost too much to try.
-  const bool busy = signing_.has_line() || config_.group->scheme().facts().interactive;
-  const bool all_wait = busy && takeover_.presumed_alive(view.owner, s.now);
-  const Instant since = all_wait ? working_.line_still_since(item) : item.since;
-  if (!may_work(s, view, since, working_.owner_patience())) return;
+  if (!may_work(s, view, item.since, working_.owner_patience())) return;
   signing_.start(s, view);
 }
 
@@ -176,7 +188,7 @@ bool Coordinator::Machine::sweep(Step& s) {
   // but not for long, neither of that block nor of this transaction: where blocks come as fast as
   // polls there always is such a block.
   const auto differ = chain_.differ_since();
-  const Duration patience = chain_.lag_patience();
+  const Duration patience = clients_.is_overloaded(s.now) ? kChainLagMost : chain_.lag_patience();
   const bool chain_lags = differ && s.now - *differ < patience;
   bool missed = false;
   for (const wire::WithdrawalView* view : absent) {
@@ -207,6 +219,9 @@ void Coordinator::Machine::send_held_back(Step& s) {
 // True when it is ours to work on now; starts the read that has to come first.
 bool Coordinator::Machine::may_work(Step& s, const wire::WithdrawalView& view, Instant since,
                                     Duration patience) {
+  // A live owner whose line moves is only busy. Help would do the same work twice.
+  if (takeover_.presumed_alive(view.owner, s.now) && !takeover_.took_over(view.id))
+    since = std::max(since, working_.line_still_since(*working_.find(view.id)));
   switch (takeover_.leave(view, since, patience + config_.cadence.command_travel(), s.now)) {
     case Leave::Work:
       return true;
@@ -298,6 +313,7 @@ std::optional<Instant> Coordinator::Machine::next_deadline() const {
 Gauges Coordinator::Machine::gauges() const {
   Gauges g;
   g.open_requests = clients_.open();
+  g.queued_requests = clients_.queued();
   g.unfinished = working_.items().size();
   g.open_sessions = signing_.open_sessions();
   g.known_signers = last_step_ ? signers_.known_count(*last_step_) : 0;

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "coordinator/core/admission.h"
 #include "coordinator/core/broadcast.h"
 #include "coordinator/core/chain_watch.h"
 #include "coordinator/core/clients.h"
@@ -28,6 +29,7 @@ struct Coordinator::Machine {
   void step(Step& s, const Event& event);
   [[nodiscard]] std::optional<Instant> next_deadline() const;
   [[nodiscard]] Gauges gauges() const;
+  [[nodiscard]] bool knows(const WithdrawalId& id) const { return working_.knows(id); }
 
  private:
   // machine.cpp: time, readiness, what is worked on
@@ -35,6 +37,7 @@ struct Coordinator::Machine {
   [[nodiscard]] bool has_work() const;
   void tick(Step& s);
   void work(Step& s);
+  void admit(Step& s);
   void reconsider(Step& s, const WithdrawalId& id);
   void sign(Step& s, const WorkingSet::Item& item);
   void keep_broadcast(Step& s, const wire::WithdrawalView& view);
@@ -101,6 +104,7 @@ struct Coordinator::Machine {
   Takeover takeover_;
   Broadcaster broadcaster_;
   ChainWatch chain_;
+  Admission admission_;
   Clients clients_;
 
   bool started_ = false;
@@ -108,6 +112,7 @@ struct Coordinator::Machine {
   std::optional<Instant> last_step_;
   [[nodiscard]] Instant next_poll() const;
   Instant polled_at_;
+  Instant quorum_lost_from_;  // as a coordinator without room tells its clients
   std::set<WithdrawalId> touched_;              // to reconsider in this step
   // Planned since then, and without room in signing_ since the last poll: the oldest is next.
   std::set<std::pair<Instant, WithdrawalId>> crowded_out_;

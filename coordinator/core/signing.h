@@ -51,7 +51,6 @@ class Signing {
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
   [[nodiscard]] std::size_t active() const { return active_; }  // neither aggregated nor given up
   [[nodiscard]] bool full() const { return active_ >= limits::kMaxSigningWithdrawals; }
-  [[nodiscard]] bool has_line() const { return !wanted_.empty(); }  // jobs wait for a session
   [[nodiscard]] std::size_t open_sessions() const;
   [[nodiscard]] std::uint64_t sessions_opened() const { return opened_; }
   [[nodiscard]] std::uint64_t aggregated() const { return aggregated_; }

@@ -43,6 +43,11 @@ void Takeover::heartbeat(ConnectionId connection, const wire::CoordinatorHeartbe
   }
 }
 
+void Takeover::seen_at_work(CoordinatorId peer, Instant now) {
+  const auto at = peers_.find(peer);
+  if (at != peers_.end()) at->second.at_work_until = now + at->second.silence.now();
+}
+
 void Takeover::resumed(Instant now, Duration pause, const std::set<WithdrawalId>& held) {
   for (auto& [id, peer] : peers_) {
     peer.silence.took(pause);  // who makes us wait makes them wait
@@ -74,8 +79,10 @@ bool Takeover::presumed_alive(CoordinatorId id, Instant now) const {
   if (at == peers_.end()) return now - started_ < cadence_.peer_silent;
   const Peer& peer = at->second;
   const Duration silence = peer.silence.now() + rest_of(peer);
-  return peer.connection && !peer.draining && now - peer.last_heard <= silence &&
-         now - peer.last_progress <= std::max(silence, limits::kPeerStuck);
+  if (!peer.connection || peer.draining) return false;
+  return now < peer.at_work_until ||
+         (now - peer.last_heard <= silence &&
+          now - peer.last_progress <= std::max(silence, limits::kPeerStuck));
 }
 
 bool Takeover::lowest_alive(Instant now) const {

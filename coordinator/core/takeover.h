@@ -27,6 +27,8 @@ class Takeover {
   void connected(Step& s, ConnectionId connection, CoordinatorId peer);
   void lost(ConnectionId connection);
   void heartbeat(ConnectionId connection, const wire::CoordinatorHeartbeat& beat, Instant now);
+  // The ledger shows a new withdrawal of this peer. A busy peer's heartbeat can come later.
+  void seen_at_work(CoordinatorId peer, Instant now);
   // We stood still for longer than a peer may be silent: nobody's silence was observed, and what we
   // held may be done.
   void resumed(Instant now, Duration pause, const std::set<WithdrawalId>& held);
@@ -46,6 +48,7 @@ class Takeover {
   [[nodiscard]] bool may_resend(Instant lost_since, Instant others_sent, Instant now) const;
   [[nodiscard]] const char* why(const wire::WithdrawalView& view, Instant now) const;
   [[nodiscard]] bool reading(const WithdrawalId& id) const { return reading_.contains(id); }
+  [[nodiscard]] bool took_over(const WithdrawalId& id) const { return read_.contains(id); }
   void start_reading(const WithdrawalId& id) { reading_.insert(id); }
   void was_read(const WithdrawalId& id);
   // Our own step of it was applied: however long we stood still before, it is as we know it.
@@ -62,6 +65,7 @@ class Takeover {
     std::uint64_t steps = 0;
     bool draining = false;
     bool resting = false;
+    Instant at_work_until = {};
   };
   [[nodiscard]] Duration rest_of(const Peer& peer) const;  // what its next beat comes later
 

@@ -1,7 +1,7 @@
 // Keeps the newest view of each unfinished withdrawal and the ledger's chain tip.
 //
-// Invariant: by_txid_ has exactly the planned items, by_state_ each item once, children_ exactly
-// their parents. Does not decide what to do about a change.
+// Invariant: by_txid_ has exactly the planned items, by_state_ and since_ each item once,
+// children_ exactly their parents. Does not decide what to do about a change.
 #include "coordinator/core/working_set.h"
 
 namespace roulette::coordinator {
@@ -14,7 +14,8 @@ bool finished(const wire::WithdrawalView& view) {
 
 }  // namespace
 
-bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, Instant now) {
+bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, Instant now,
+                       bool taken_over) {
   if (const auto done = finished_.find(view.id); done != finished_.end() && index < done->second)
     return false;
   const auto known = items_.find(view.id);
@@ -30,14 +31,17 @@ bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, In
     remember_finished(view.id, index);
     return true;
   }
-  if (known != items_.end() && known->second.view.state == wire::WithdrawalState::Planned &&
-      !view.signed_tx.empty()) {
-    to_signature_.took(now - known->second.since);
-    lines_[view.owner].was_signed(known->second.since, now);
+  if (known != items_.end()) {
+    const Item& before = known->second;
+    const auto left = before.view.state;
+    const bool got_signed = left == wire::WithdrawalState::Planned && !view.signed_tx.empty();
+    const bool got_sent =
+        left == wire::WithdrawalState::Signed && view.state == wire::WithdrawalState::Broadcast;
+    if (got_signed) to_signature_.took(now - before.since);
+    if (got_sent) to_node_.took(now - before.since);
+    if ((got_signed || got_sent) && !taken_over)
+      lines_[{view.owner, left}].moved(before.since, now);
   }
-  if (known != items_.end() && known->second.view.state == wire::WithdrawalState::Signed &&
-      view.state == wire::WithdrawalState::Broadcast)
-    to_node_.took(now - known->second.since);
   const bool same_state = known != items_.end() && known->second.view.state == view.state;
   const Instant since = same_state ? known->second.since : now;
   // A step of the same transaction, as nearly all are: only its state's list changes.
@@ -46,21 +50,29 @@ bool WorkingSet::learn(const wire::WithdrawalView& view, std::uint64_t index, In
     Item& item = known->second;
     by_state_[static_cast<std::size_t>(view.state)].insert(
         by_state_[static_cast<std::size_t>(item.view.state)].extract(view.id));
+    since_[static_cast<std::size_t>(item.view.state)].extract(item.since);
+    since_[static_cast<std::size_t>(view.state)].insert(since);
     item.view = view;
     item.index = index;
     item.since = since;
     return true;
   }
-  if (known != items_.end()) unlink(known->second.view);
+  if (known != items_.end()) unlink(known->second);
   items_[view.id] = Item{view, index, since};
   by_state_[static_cast<std::size_t>(view.state)].insert(view.id);
+  since_[static_cast<std::size_t>(view.state)].insert(since);
   if (view.planned) by_txid_[view.planned->txid] = view.id;
   for (const Hash32& parent : view.parents) children_[parent].insert(view.id);
   return true;
 }
 
+Duration WorkingSet::longest_wait(wire::WithdrawalState state, Instant now) const {
+  const std::multiset<Instant>& since = since_[static_cast<std::size_t>(state)];
+  return since.empty() ? Duration{} : now - *since.begin();
+}
+
 Instant WorkingSet::line_still_since(const Item& item) const {
-  const auto line = lines_.find(item.view.owner);
+  const auto line = lines_.find({item.view.owner, item.view.state});
   return line == lines_.end() ? item.since : line->second.still_since(item.since);
 }
 
@@ -95,7 +107,7 @@ void WorkingSet::end_frame(const wire::LedgerFeed& feed) {
 void WorkingSet::erase(const WithdrawalId& id) {
   const auto at = items_.find(id);
   if (at == items_.end()) return;
-  unlink(at->second.view);
+  unlink(at->second);
   items_.erase(at);
 }
 
@@ -106,7 +118,9 @@ void WorkingSet::remember_finished(const WithdrawalId& id, std::uint64_t index) 
   finished_order_.pop_front();
 }
 
-void WorkingSet::unlink(const wire::WithdrawalView& view) {
+void WorkingSet::unlink(const Item& item) {
+  const wire::WithdrawalView& view = item.view;
+  since_[static_cast<std::size_t>(view.state)].extract(item.since);
   by_state_[static_cast<std::size_t>(view.state)].erase(view.id);
   if (view.planned) by_txid_.erase(view.planned->txid);
   for (const Hash32& parent : view.parents) {

@@ -30,7 +30,8 @@ class WorkingSet {
   };
 
   // False when nothing new was learnt. Settled and rejected withdrawals leave the set.
-  bool learn(const wire::WithdrawalView& view, std::uint64_t index, Instant now);
+  // `taken_over`: by this coordinator, so its progress says nothing of its owner.
+  bool learn(const wire::WithdrawalView& view, std::uint64_t index, Instant now, bool taken_over);
   // The frame's tip, flags and, for the first frame after Follow, what is to be forgotten. Its
   // views are learnt by the caller, one by one.
   void begin_frame(const wire::LedgerFeed& feed);
@@ -38,6 +39,10 @@ class WorkingSet {
   void feed_lost() { synced_ = false; }
 
   [[nodiscard]] const Item* find(const WithdrawalId& id) const;
+  // Unfinished, or among the latest that finished.
+  [[nodiscard]] bool knows(const WithdrawalId& id) const {
+    return items_.contains(id) || finished_.contains(id);
+  }
   [[nodiscard]] const Item* find_txid(const Hash32& txid) const;
   [[nodiscard]] const std::map<WithdrawalId, Item>& items() const { return items_; }
   // Their ids, by where they stand: what is looked at often is a small part of what is unfinished.
@@ -51,7 +56,9 @@ class WorkingSet {
   [[nodiscard]] Duration owner_patience() const { return to_signature_.now(); }
   // The same from signed to the node.
   [[nodiscard]] Duration first_send_patience() const { return to_node_.now(); }
-  // Of a planned one: since when nothing was signed that stood before it in its owner's line.
+  [[nodiscard]] Duration longest_wait(wire::WithdrawalState state, Instant now) const;
+  // Of a planned or signed one: since when nothing that stood before it in its owner's line has
+  // left that state.
   [[nodiscard]] Instant line_still_since(const Item& item) const;
   // Followed, and everything unfinished has arrived.
   [[nodiscard]] bool synced() const { return synced_; }
@@ -62,10 +69,10 @@ class WorkingSet {
  private:
   void erase(const WithdrawalId& id);
   void remember_finished(const WithdrawalId& id, std::uint64_t index);
-  void unlink(const wire::WithdrawalView& view);
+  void unlink(const Item& item);
   Patience to_signature_{limits::kOwnerPatience, kOwnerPatienceMost};
   Patience to_node_{limits::kForeignWorkGrace, kFirstSendPatienceMost};
-  std::map<CoordinatorId, LineProgress> lines_;
+  std::map<std::pair<CoordinatorId, wire::WithdrawalState>, LineProgress> lines_;
   std::map<WithdrawalId, Item> items_;
   // The log index by which each of the latest withdrawals had finished. After a partition, an older
   // view of one can still arrive from another replica.
@@ -73,6 +80,7 @@ class WorkingSet {
   std::deque<WithdrawalId> finished_order_;
   static constexpr auto kLastState = static_cast<std::size_t>(wire::WithdrawalState::Rejected);
   std::array<std::set<WithdrawalId>, kLastState + 1> by_state_;
+  std::array<std::multiset<Instant>, kLastState + 1> since_;  // of the items in each state
   std::map<Hash32, WithdrawalId, ByBytes> by_txid_;
   std::map<Hash32, std::set<WithdrawalId>, ByBytes> children_;  // by the parent's txid
   std::optional<wire::ChainTip> tip_;

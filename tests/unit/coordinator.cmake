@@ -4,4 +4,5 @@ roulette_test(NAME test_coordinator TIER unit
     coordinator_ledger_test.cpp coordinator_chain_test.cpp coordinator_takeover_test.cpp
     coordinator_journal_test.cpp coordinator_news_test.cpp coordinator_node_choice_test.cpp
     coordinator_rest_test.cpp coordinator_seed_links_test.cpp
+    coordinator_admission_test.cpp
   LINK roulette_coordinator_core)

@@ -214,6 +214,7 @@ TEST_CASE("a client that left is not answered, and its withdrawal is paid all th
 
 TEST_CASE("open requests are bounded") {
   World w;
+  w.least_admitted = limits::kMaxOpenRequests;
   w.start_all();
   w.hold_applies = true;
   for (std::size_t i = 0; i < limits::kMaxOpenRequests; ++i) w.create(0, "k" + std::to_string(i));
@@ -423,4 +424,22 @@ TEST_CASE("what no client signed is not proposed, and its key stays free") {
   wanted = signed_request("k1");
   wanted.client.reset();
   refused(wanted, 401, "client-signature-missing");
+}
+
+TEST_CASE("under overload a signature is checked only if its key is known") {
+  World w;
+  w.clients = shop();
+  w.least_admitted = 1;
+  w.start_all();
+  for (std::uint16_t i = 0; i < 5; ++i) w.signer(i).manners = Manners::Silent;
+  REQUIRE(w.answer(0, w.ask(0, signed_request("known"))));
+  const auto forged = [&](const std::string& key) {
+    co::CreateWithdrawal wanted = signed_request(key);
+    wanted.payment.amount_sat += 1;
+    const auto request = w.ask(0, wanted);
+    w.advance(limits::kMaxAdmissionWait.us / 1000);
+    return w.problem(0, request).value().type;
+  };
+  CHECK(forged("new") == "overloaded");
+  CHECK(forged("known") == "client-signature-invalid");
 }

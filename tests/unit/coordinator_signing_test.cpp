@@ -583,6 +583,7 @@ TEST_CASE("no public nonce is sent in two sessions") {
 
 TEST_CASE("outstanding requests per signer stay within their bound") {
   World w;
+  w.least_admitted = 300;
   w.start_all();
   for (std::uint16_t i = 0; i < 5; ++i) w.signer(i).manners = Manners::Silent;
   for (int i = 0; i < 300; ++i) w.create(0, "k" + std::to_string(i));
@@ -614,6 +615,7 @@ TEST_CASE("a large group is asked for few signatures at a time, and who stands s
 
 TEST_CASE("who found no room in signing is next when there is, the oldest first, without a poll") {
   World w;
+  w.least_admitted = 300;
   w.start_all();
   for (std::uint16_t i = 0; i < 5; ++i) w.signer(i).manners = Manners::Silent;
   for (std::size_t i = 0; i < limits::kMaxSigningWithdrawals; ++i)

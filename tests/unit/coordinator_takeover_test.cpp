@@ -164,7 +164,7 @@ TEST_CASE("where signatures take long, a live owner is left alone for longer, wi
   CHECK(w.facts<co::TookOver>(1).size() == 1);
 }
 
-TEST_CASE("a live owner's line that moves is left to it by whoever has a line too") {
+TEST_CASE("a live owner's line that moves is left to it") {
   World w(2);
   w.start_all();
   for (std::uint16_t i = 0; i < 5; ++i) w.signer(i).manners = Manners::Silent;
@@ -188,9 +188,9 @@ TEST_CASE("a live owner's line that moves is left to it by whoever has a line to
     return std::ranges::count(w.facts<co::TookOver>(1), w.view(key(i)).id,
                               &co::TookOver::withdrawal_id) > 0;
   };
-  SECTION("who has nothing to do helps") {
+  SECTION("even by who has nothing to do") {
     sign_from(0);
-    CHECK(helped(kLine));
+    CHECK(w.facts<co::TookOver>(1).empty());
   }
   SECTION("who has a line") {
     w.create(1, "own");
@@ -206,6 +206,32 @@ TEST_CASE("a live owner's line that moves is left to it by whoever has a line to
       CHECK(helped(kLine));
     }
   }
+}
+
+TEST_CASE("an owner without heartbeats is left alone while its new withdrawals arrive") {
+  World w(2);
+  w.start_all();
+  w.pause_coordinator(0);
+  for (int i = 0; i < 8; ++i) {
+    w.add_view(w.planned_view("k" + std::to_string(i), "alice", CoordinatorId(0)));
+    w.advance(100);
+  }
+  CHECK(w.facts<co::TookOver>(1).empty());
+  w.advance(300);
+  CHECK(w.facts<co::TookOver>(1).size() == 8);
+}
+
+TEST_CASE("help does not count as the owner's progress") {
+  World w(2);
+  w.start_all();
+  w.lost_sends.insert(0);
+  constexpr std::size_t kLine = 5;
+  for (std::size_t i = 0; i < kLine; ++i) {
+    w.create(0, "k" + std::to_string(i));
+    w.advance(100);
+  }
+  w.advance(limits::kForeignWorkGrace.us / 1000 + 150);
+  CHECK(w.sent_by(1).size() == kLine);
 }
 
 TEST_CASE("two coordinators that sign one template make the same transaction") {

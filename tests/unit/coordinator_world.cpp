@@ -78,6 +78,7 @@ void World::start(std::size_t i) {
   config.wallet_output_key = output_key_;
   config.clients = clients;
   config.cadence = cadence;
+  config.least_admitted = least_admitted;
   seats_[i] = std::make_unique<Seat>();
   taken_[i] = 0;
   seats_[i]->machine = std::make_unique<co::Coordinator>(std::move(config));

@@ -97,6 +97,7 @@ class World {
   void connect_replica(std::size_t coordinator, std::uint16_t replica);
   void connect_coordinators();
   co::Cadence cadence;  // of those started from now on
+  std::size_t least_admitted = limits::kLeastAdmitted;  // likewise
 
   // ---- clients ----
   std::shared_ptr<const wire::ClientList> clients;  // of coordinators started from now on
