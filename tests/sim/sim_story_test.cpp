@@ -18,6 +18,14 @@ TEST_CASE("three withdrawals settle without faults") {
   CHECK(children == 1);
 }
 
+TEST_CASE("an overloaded cluster refuses new keys, takes nothing over, and pays all in the end") {
+  const Outcome outcome = require_green_text(
+      "scheme stand-in\nsigning_cost 150000\nleast_admitted 2\npayments 24\nthink 0..1000\n");
+  CHECK(outcome.probes.hits(Probe::OverloadRefused) > 0);
+  CHECK(outcome.probes.hits(Probe::TakeoverOfSigning) == 0);
+  CHECK(outcome.probes.hits(Probe::QuorumLost) == 0);
+}
+
 TEST_CASE("the same seed gives the same run, another seed another") {
   std::set<std::uint64_t> hashes;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {

@@ -41,6 +41,7 @@ enum class Probe : std::uint8_t {
   ArchivedKeyAnswered,          // a key was repeated whose withdrawal had left the books
   ArchivePageBack,              // blocks were undone that an archived payment stood on
   WaitedForSignature,           // a proposal waited for a signature, to share its entry
+  OverloadRefused,              // a coordinator refused a request as overloaded
   MemberLostInRound,            // these four: of an interactive scheme
   RoundTimedOut,
   CheatErasedSeeds,
@@ -81,6 +82,7 @@ inline constexpr std::size_t kProbes = static_cast<std::size_t>(Probe::kCount);
     case Probe::ArchivedKeyAnswered: return "a key in the archive answered";
     case Probe::ArchivePageBack: return "a page of the archive brought back";
     case Probe::WaitedForSignature: return "a proposal waits for a signature";
+    case Probe::OverloadRefused: return "a request refused under overload";
     case Probe::MemberLostInRound: return "a member is lost within a session's rounds";
     case Probe::RoundTimedOut: return "a stalled round is cancelled";
     case Probe::CheatErasedSeeds: return "a failed check erases seeds";

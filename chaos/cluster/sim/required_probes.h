@@ -30,6 +30,7 @@ inline constexpr std::array kRequiredProbes = {
     Probe::ArchivePageBack,           Probe::WaitedForSignature,
     Probe::MemberLostInRound,         Probe::RoundTimedOut,
     Probe::CheatErasedSeeds,          Probe::WrongSignatureUnblamed,
+    Probe::OverloadRefused,
 };
 
 // Where all must sign, no journal is ever taken: the quorum would be lost for good. So none is

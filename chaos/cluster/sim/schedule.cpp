@@ -46,6 +46,7 @@ class Drawing {
     archive();
     lost_again();
     if (interactive) rounds();
+    overload();
     Duration over = microseconds(faults_us());
     for (const Fault& fault : schedule_.faults) over = std::max(over, over_at(fault));
     schedule_.safety = over;
@@ -460,6 +461,14 @@ class Drawing {
         prng_.between(static_cast<std::int64_t>(SignerLie::WrongExtension), kSignerLies - 1));
     schedule_.faults.push_back(liar);
   }
+  // Drawn last, for the same reason: the clients ask at once for seconds of the signers' time.
+  void overload() {
+    if (prng_.below(small_ ? 128 : 32) != 0) return;
+    schedule_.world.signing_cost = milliseconds(prng_.between(150, 250));
+    schedule_.world.least_admitted = 1 + prng_.below(2);
+    schedule_.payments = 16 + prng_.below(8);
+    schedule_.think = range(0, 10'000);
+  }
   // In the second half, when there are snapshots.
   void late(FaultKind kind) {
     Fault fault = fault_of(kind);
@@ -539,6 +548,7 @@ Duration over_at(const Fault& fault) {
 bool keeps_signing(const Schedule& schedule) {
   const WorldOptions& world = schedule.world;
   if (world.over_budget || world.late_per_mille > 0 || world.spread > 1) return false;
+  if (world.signing_cost > Duration{}) return false;
   return std::all_of(schedule.faults.begin(), schedule.faults.end(), [](const Fault& fault) {
     switch (fault.kind) {
       case FaultKind::StrikePlace:

@@ -16,6 +16,7 @@
 #include "common/base/ids.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
+#include "coordinator/core/limits.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -70,6 +71,8 @@ struct WorldOptions {
   bool over_budget = false;             // any number may be down at once
   bool clients_sign = false;  // signers and coordinators hold a list of clients (client_list.h)
   std::uint32_t pace = 1;  // heartbeats, pings and the silences they are judged by take this longer
+  Duration signing_cost{};  // of each sign request; a signer works on one at a time
+  std::size_t least_admitted = limits::kLeastAdmitted;  // coordinator/core/admission.h
   friend bool operator==(const WorldOptions&, const WorldOptions&) = default;
 };
 

@@ -154,6 +154,8 @@ void schedule_fields(Of& schedule, F&& field) {
   field("over_budget", world.over_budget);
   field("clients_sign", world.clients_sign);
   field("pace", world.pace);
+  field("signing_cost", world.signing_cost);
+  field("least_admitted", world.least_admitted);
   field("payments", schedule.payments);
   field("duplicate_per_mille", schedule.duplicate_per_mille);
   field("conflict_per_mille", schedule.conflict_per_mille);

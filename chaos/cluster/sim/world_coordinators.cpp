@@ -68,6 +68,7 @@ void CoordinatorHost::start(SimCoordinator& process) {
   config.wallet_output_key = crypto::WalletKey::from(configured.group->wallet_key()).value();
   config.nonce_pool = options_.shape.nonce_pool;
   config.clients = clients_;
+  config.least_admitted = options_.least_admitted;
   const std::int64_t pace = options_.pace;
   config.cadence.news_wait = coordinator::kNewsWait;
   config.cadence.heartbeat = config.cadence.heartbeat * pace;

@@ -108,7 +108,12 @@ void Network::send(SimProcess& from, ConnectionId connection, wire::Message&& me
   const SimProcess& receiver = *link->ends[to];
   if (plants_.lose && plants_.lose(from.name, receiver.name, message)) return;
   if (!link->open[to]) return;
-  const Duration delay = hop(from.name, receiver.name);
+  Duration delay = hop(from.name, receiver.name);
+  if (options_.signing_cost > Duration{} && std::holds_alternative<wire::SignRequest>(message)) {
+    Instant& done = busy_until_[receiver.name];
+    done = std::max(done, agenda_.now() + delay) + options_.signing_cost;
+    delay = done - agenda_.now();
+  }
   if (from.name.role == Role::Signer && lying_signers_.any()) {
     if (lying_signers_.answers_twice(from.name, message)) put(link, to, message, delay);
     if (auto said = lying_signers_.lie(from.name, message))

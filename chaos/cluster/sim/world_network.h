@@ -7,6 +7,7 @@
 // them live), the dialler's back-off, and a peer that reads slowly.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -69,6 +70,7 @@ class Network : WorldPart {
   LyingCoordinators& lying_coordinators_;
   std::uint64_t next_connection_ = 1;
   std::uint64_t messages_ = 0;
+  std::map<ProcessName, Instant> busy_until_;  // signers, by WorldOptions::signing_cost
 };
 
 }  // namespace roulette::chaos::cluster::sim

@@ -22,6 +22,11 @@ std::size_t payments(const ToyChain& chain) {
   return count;
 }
 
+// So that an overloaded cluster waits for its signers, and not for blocks.
+std::size_t coins_for_overload(const WorldOptions& options) {
+  return options.signing_cost > Duration{} ? 24 : 0;
+}
+
 // Three coins; the third withdrawal of the story needs change of the first two.
 std::vector<bitcoin::TxOut> deposits(const Bytes& wallet_script, std::size_t extra_coins) {
   std::vector<bitcoin::TxOut> coins(2 + extra_coins, {1'000'000, wallet_script});
@@ -34,7 +39,8 @@ std::vector<bitcoin::TxOut> deposits(const Bytes& wallet_script, std::size_t ext
 SimNode::SimNode(Ground& ground, const Windows& windows)
     : WorldPart(ground),
       windows_(windows),
-      chain_(deposits(genesis_.wallet_script, plants_.extra_coins), scheme_),
+      chain_(deposits(genesis_.wallet_script, plants_.extra_coins + coins_for_overload(options_)),
+             scheme_),
       splits_(options_.shape.coordinators) {
   for (int i = 0; i < 3; ++i) chain_.mine();
   chain_.flush();

@@ -127,6 +127,7 @@ void Witness::note_outcome(const wire::Outcome& outcome) {
 // ---- anybody ----
 
 void Witness::refused(Role by, std::string reason, std::string detail) {
+  if (reason == "overloaded") probes_.hit(Probe::OverloadRefused);
   ++refusals_[{by, std::move(reason), std::move(detail)}];
 }
 
@@ -163,6 +164,7 @@ void Witness::watch_limits(std::size_t withdrawals) {
     if (!process.machine) continue;
     const coordinator::Gauges gauges = process.machine->gauges();
     watch_limit("open requests", gauges.open_requests, limits::kMaxOpenRequests);
+    watch_limit("queued requests", gauges.queued_requests, limits::kMaxAdmissionQueue);
     watch_limit("signing", gauges.signing, limits::kMaxSigningWithdrawals);
     watch_limit("sends in flight", gauges.sends_in_flight, limits::kMaxSendsInFlight);
     watch_limit("outstanding per signer", gauges.most_outstanding,
