@@ -138,6 +138,17 @@ class Bench(unittest.TestCase):
         self.assertRegex(done.stdout, "(?s)asked to answered .*share to signature .*at the node")
         self.assertRegex(done.stdout, r"a withdrawal: \d\.\d\d signing sessions, \d\.\d\d sends")
 
+    def test_overload(self):
+        if len(os.sched_getaffinity(0)) < 2:
+            self.skipTest("the load and the cluster need a core each")
+        done = subprocess.run([ROOT / "tools/overload", "--scheme", "dkls", "--seconds", "3",
+                               "--factor", "5", "--binary", TOOL],
+                              capture_output=True, text=True, timeout=110)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        row = done.stdout.splitlines()[1]
+        self.assertRegex(row, r"^dkls +[1-9]\d* +[1-9]\d* +\d+\.\d\d ")
+        self.assertRegex(row, r"\d+ overloaded")
+
     def test_idle_profile(self):
         runs = fresh_runs("idle-profile")
         done = subprocess.run([ROOT / "tools/profile", "--idle", "--seconds", "2", "--binary", TOOL,

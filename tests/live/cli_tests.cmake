@@ -140,6 +140,8 @@ tool_test(NAME "bench measures a stall and two rates of the load generator" TIME
   SLOW COMMAND bench_test.py Bench.test_load)
 tool_test(NAME "a profile names what a withdrawal costs each role, and its steps" TIMEOUT 120
   SLOW COMMAND bench_test.py Bench.test_profile)
+tool_test(NAME "an overloaded cluster refuses new keys and goes on paying" TIMEOUT 120
+  SLOW COMMAND bench_test.py Bench.test_overload)
 tool_test(NAME "a profile names what an idle cluster costs" TIMEOUT 120
   SLOW COMMAND bench_test.py Bench.test_idle_profile)
 tool_test(NAME "a profile names the withdrawals that met a signer's kill or start" TIMEOUT 120
