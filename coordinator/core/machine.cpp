@@ -101,9 +101,9 @@ void Coordinator::Machine::admit(Step& s) {
   const bool quorate = quorum(s.now);
   if (quorate) quorum_lost_from_ = s.now + limits::kSignerSilent;
   while (clients_.queued() > 0) {
-    if (s.now < quorum_lost_from_ &&
-        !admission_.has_room(ledger_.pending_payments(), signing_.active(), s.now))
-      return clients_.shed(s);
+    const bool full = (!quorate && clients_.is_overloaded(s.now)) ||
+                      !admission_.has_room(ledger_.pending_payments(), signing_.active(), s.now);
+    if (full && s.now < quorum_lost_from_) return clients_.shed(s);
     clients_.admit_next(s, quorate);
   }
 }

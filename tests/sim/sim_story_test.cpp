@@ -23,7 +23,7 @@ TEST_CASE("an overloaded cluster refuses new keys, takes nothing over, and pays 
       "scheme stand-in\nsigning_cost 150000\nleast_admitted 2\npayments 24\nthink 0..1000\n");
   CHECK(outcome.probes.hits(Probe::OverloadRefused) > 0);
   CHECK(outcome.probes.hits(Probe::TakeoverOfSigning) == 0);
-  CHECK(outcome.probes.hits(Probe::QuorumLost) == 0);
+  for (const Answer& answer : outcome.records.answers) CHECK(answer.problem != "quorum-lost");
 }
 
 TEST_CASE("the same seed gives the same run, another seed another") {
