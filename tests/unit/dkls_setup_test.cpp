@@ -35,6 +35,17 @@ TEST_CASE("dkls arithmetic agrees with libsecp256k1 at every carry boundary") {
   }
 }
 
+TEST_CASE("the dkls expander, which pads its own input, computes the specified tagged hashes") {
+  const Hash32 context = sha256({});
+  const Block key = first_block(sha256(context));
+  const Expander expand(tag<"extension-column">(), context);
+  for (const std::size_t index : {0UL, 1UL, kOts - 1, 0x01020304UL}) {
+    for (std::uint8_t c = 0; c < 3; ++c)
+      CHECK(expand(index, key)[c] ==
+            hash<"extension-column">(context, Hash32{}, index, key, ByteArray<1>{c}));
+  }
+}
+
 TEST_CASE("dkls zeroes a secret when it is destroyed") {
   Hash32 storage{};
   auto* secret = new (storage.data()) Erased<Hash32>(sha256({}));

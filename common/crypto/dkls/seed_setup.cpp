@@ -23,11 +23,11 @@
 // Each signer needs 128 OTs as sender and 128 as receiver. Only one direction takes curve
 // operations: the steps of base_ot.cpp, with the lower id as sender. The other's B is not used.
 //
-// The other direction is extended from those OTs (ePrint 2022/192): the hashed rows of an
-// extension are random OTs. Once the responses have passed their check, the lower id runs
-// ot_extension.cpp as receiver, with the context H("setup-extension", seed id). It sends that
-// message with its openings. The higher id checks the openings, and then the extension
-// ([extension]). For l from 0 to 127:
+// The other direction is extended from those OTs: the hashed rows of an extension are random OTs.
+// Once the responses have passed their check, the lower id runs ot_extension.cpp as receiver, with
+// the context H("setup-extension", seed id). It sends that message with its openings. The higher id
+// checks the openings ([base-ot-opening]), and then the extension ([extension]). Either check can
+// reveal bits of its Δ, so a failure ends the set-up. For l from 0 to 127:
 //
 //   R(row) = the first 16 bytes of H("reverse-ot-key", OT digest, l, row)
 //   the lower id keeps x_0 as its Δ, and k_l = R(T_l)
