@@ -348,11 +348,14 @@ bool HttpServer::State::make_room() {
 // delay the peers' heartbeats, and the first request of a new connection, such as a probe.
 void HttpServer::State::serve_line() {
   loop.post([self = shared_from_this()] {
-    const std::size_t most = std::exchange(self->accept_backlog, false) ? 1 : kRequestsPerTurn;
-    for (std::size_t i = 0; i < most && !self->line.empty(); ++i) {
+    std::size_t left = std::exchange(self->accept_backlog, false) ? 1 : kRequestsPerTurn;
+    while (left > 0 && !self->line.empty()) {
       const auto session = self->line.front().lock();
       self->line.pop_front();
-      if (session && session->open) session->read_message();
+      // Closed ones take no turn, or a flood of connections would lengthen the line without end.
+      if (!session || !session->open) continue;
+      session->read_message();
+      --left;
     }
     if (!self->line.empty()) self->serve_line();
   });
