@@ -32,10 +32,12 @@ class Admission {
     for (const State state : {State::Requested, State::Planned, State::Signed})
       unsent += working_.in_state(state).size();
     if (unsent >= limits::kMaxUnsentWithdrawals) return false;
-    std::size_t in_progress = at_ledger;
+    // Signing always counts: otherwise overload would keep an old backlog old, and never be
+    // refused.
+    std::size_t in_progress = at_ledger + signing;
     // Where blocks are missing, a new withdrawal only joins the wait for coins.
     if (!outage(State::Requested, now)) {
-      in_progress += signing + excess(State::Requested);
+      in_progress += excess(State::Requested);
       if (!outage(State::Signed, now)) in_progress += excess(State::Signed);
     }
     const auto lately = signed_at_.end() - std::ranges::lower_bound(signed_at_, now - target_);
@@ -45,7 +47,6 @@ class Admission {
  private:
   using State = wire::WithdrawalState;
 
-  // Overload alone cannot make a backlog this old, because its excess counts as work.
   [[nodiscard]] bool outage(State state, Instant now) const {
     return working_.longest_wait(state, now) >= limits::kBacklogOfOutage;
   }

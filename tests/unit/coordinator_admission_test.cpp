@@ -114,6 +114,17 @@ TEST_CASE("a backlog that waits for the node or long for coins is no overload, u
   CHECK(w.problem(0, request).value().type == "overloaded");
 }
 
+TEST_CASE("an old backlog that waits for coins does not hide that the signers are busy") {
+  World w;
+  w.start_all();
+  w.create(0, "first", "coinless");
+  w.advance(limits::kBacklogOfOutage.us / 1000);
+  fill_signers(w);
+  const auto request = w.create(0, "new");
+  w.advance(kAdmissionWaitMs);
+  CHECK(w.problem(0, request).value().type == "overloaded");
+}
+
 TEST_CASE("a young backlog before the node counts as work, and an old one does not") {
   World w;
   w.start_all();
