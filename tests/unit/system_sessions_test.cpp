@@ -120,6 +120,13 @@ TEST_CASE("a digest is the same id in hex, in base64, in a path and in a binary 
   CHECK(ids_found_in(R"({"error": "quorum_is_unavailable", "n": 123456})").empty());
 }
 
+TEST_CASE("a random id without a digit is told from a word of the protocol") {
+  CHECK(ids_found_in(R"({"session":"abcdefghijklmnopqrstuw=="})").size() == 1);
+  CHECK(ids_found_in("kQzXbTWmaRcYpLvNdEhsUw").size() == 1);
+  CHECK(ids_found_in("kQzXbTWmaRcYpLvNdEhsUw==") == ids_found_in("kQzXbTWmaRcYpLvNdEhsUw"));
+  CHECK(ids_found_in("SignRoundOneRequest QUORUM_IS_UNAVAILABLE ?transaction_reference=").empty());
+}
+
 TEST_CASE("a JSON member is found at any depth, whatever its type") {
   CHECK(json_member_text(R"({"a": {"r" : ["1", "2"], "s": 3}})", "r") == R"(["1", "2"])");
   CHECK(json_member_text(R"({"kind": "r", "r": "5"})", "r") == R"("5")");

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <optional>
 #include <string>
 
@@ -40,11 +41,18 @@ std::optional<Bytes> bytes_of_id(std::string_view text) {
   return decode_base64(base64);
 }
 
-// A short text without a digit is a word of the protocol.
+// Of random ids with 16 bytes, 3 % have no digit in base64. Padding tells them from the words of a
+// protocol, and so does a mix of cases in which each has more than a quarter of the characters.
+bool is_protocol_word(std::string_view text) {
+  if (text.size() >= kDigestBase64 || text.find_first_of("0123456789=") != std::string_view::npos)
+    return false;
+  const auto upper = std::ranges::count_if(text, [](char c) { return c >= 'A' && c <= 'Z'; });
+  const auto lower = std::ranges::count_if(text, [](char c) { return c >= 'a' && c <= 'z'; });
+  return 4 * std::min(upper, lower) <= std::ssize(text);
+}
+
 void add_text_id(std::string_view text, std::vector<MessageId>& ids) {
-  if (text.size() < kShortestId || text.size() > kLongestId ||
-      (text.size() < kDigestBase64 && text.find_first_of("0123456789") == std::string_view::npos))
-    return;
+  if (text.size() < kShortestId || text.size() > kLongestId || is_protocol_word(text)) return;
   const std::optional<Bytes> bytes = bytes_of_id(text);
   add_id(bytes ? std::string(bytes->begin(), bytes->end()) : std::string(text), ids);
 }
@@ -81,7 +89,9 @@ void add_ids_in(std::string_view bytes, std::vector<MessageId>& ids) {
   std::size_t from = 0;
   for (std::size_t at = 0; at <= bytes.size() && ids.size() < kMostMessageIds; ++at) {
     if (at < bytes.size() && is_id_character(bytes[at])) continue;
-    add_text_ids(bytes.substr(from, at - from), ids);
+    // A single `=` may follow a name, as in a query.
+    const std::size_t padding = bytes.substr(at).starts_with("==") ? 2 : 0;
+    add_text_ids(bytes.substr(from, at - from + padding), ids);
     from = at + 1;
     if (at == bytes.size()) break;
     const char c = bytes[at];
