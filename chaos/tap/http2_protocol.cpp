@@ -283,6 +283,8 @@ class Http2Protocol final : public TapProtocol {
       stream.on_headers(half, *headers, ended, out);
     else
       stream.on_data(half, content, ended, out);
+    if (out.message && stream.is_grpc())  // see session_watch.cpp
+      out.names.alias("call#" + std::to_string(found->first));
     if (ended && &side == &server_) streams_.erase(found);
   }
 

@@ -12,6 +12,14 @@ namespace {
 
 constexpr std::size_t kNonceHashDigits = 32;
 
+// gRPC and WebSocket number their calls, and give a request and its answer the alias `call#ID`.
+// Other calls are known only by their name.
+std::string call_of(const MessageNames& names) {
+  const auto numbered = std::ranges::find_if(
+      names.points, [](const std::string& name) { return name.starts_with("call#"); });
+  return numbered == names.points.end() ? names.recorded : *numbered;
+}
+
 // Calls with one name may be answered in any order, so then the answer gets no ids.
 std::vector<MessageId> ids_of_request(const std::string& name, UnansweredCalls& calls) {
   const auto is_named = [&name](const auto& call) { return call.first == name; };
@@ -31,11 +39,15 @@ std::vector<MessageId> ids_of_request(const std::string& name, UnansweredCalls& 
 
 void SessionWatch::describe(record::TapMessage& message, MessageNames& names,
                             std::string_view payload, UnansweredCalls& calls, bool awaits_answer) {
-  if (message.answer) message.ids = ids_of_request(names.recorded, calls);
+  const std::string call = call_of(names);
+  if (message.answer) message.ids = ids_of_request(call, calls);
   for (const std::string& name : names.points) add_ids_in(name, message.ids);
   add_ids_in(payload, message.ids);
-  if (!message.answer && awaits_answer && calls.size() < kMostUnansweredCalls)
-    calls.emplace_back(names.recorded, message.ids);
+  if (!message.answer && awaits_answer) {
+    // A numbered call that has failed stays in the list, so the oldest call makes room.
+    if (calls.size() >= kMostUnansweredCalls && call != names.recorded) calls.pop_front();
+    if (calls.size() < kMostUnansweredCalls) calls.emplace_back(call, message.ids);
+  }
   if (!awaits_answer) calls.clear();
 
   const std::string_view nonce =

@@ -236,20 +236,28 @@ class WebSocketProtocol final : public TapProtocol {
     if (packet.attachments > 0) return true;
     const std::string id = "/" + packet.name_space + "," + packet.ack_id;
     if (packet.is_ack) {
-      if (const auto call = other_than(side).calls.extract(id))
+      if (const auto call = other_than(side).calls.extract(id)) {
         name_event(packet.name_space, call.mapped(), names);
+        name_call(other_than(side), id, names);
+      }
       if (!packet.event.empty()) names.alias("ws." + packet.event);  // as any other array
     } else {
       name_event(packet.name_space, packet.event, names);
-      if (!packet.ack_id.empty()) remember_call(side, id, packet.event, out);
+      if (!packet.ack_id.empty()) remember_call(side, id, packet.event, names, out);
     }
     return true;
   }
 
   Side& other_than(const Side& side) { return sides_.at(&side == sides_.data() ? 1 : 0); }
 
-  static void remember_call(Side& side, const std::string& id, const std::string& name,
-                            Framed& out) {
+  // Pairs a call of the client with its answer: see session_watch.cpp.
+  void name_call(const Side& caller, const std::string& id, MessageNames& names) const {
+    if (&caller == sides_.data()) names.alias("call#" + id);
+  }
+
+  void remember_call(Side& side, const std::string& id, const std::string& name,
+                     MessageNames& names, Framed& out) const {
+    name_call(side, id, names);
     if (side.calls.size() < kMaxOpenCalls)
       side.calls[id] = name;
     else
@@ -267,9 +275,11 @@ class WebSocketProtocol final : public TapProtocol {
     for (const auto& [field, word] : fields.found) name_word(word, field == "method", names);
     if (!id) return;
     if (const auto method = fields.found.find("method"); method != fields.found.end())
-      return remember_call(side, id.mapped(), method->second, out);
+      return remember_call(side, id.mapped(), method->second, names, out);
     const auto call = other_than(side).calls.extract(id.mapped());
-    if (call && !failed) name_word(call.mapped(), true, names);
+    if (!call || failed) return;
+    name_word(call.mapped(), true, names);
+    name_call(other_than(side), id.mapped(), names);
   }
 
   static void name_word(const std::string& word, bool is_method, MessageNames& names) {
