@@ -47,6 +47,12 @@ tool_test(NAME "a member that signs alone after a timeout never passes, and its 
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Threshold.test_timeout)
 tool_test(NAME "a fault at a round hits the member that the gateway chooses"
   TIMEOUT 150 COMMAND signer_accounts_test.py Rounds.test_any_member)
+tool_test(NAME "sessions name the members of each signature over gRPC"
+  TIMEOUT 60 COMMAND session_transports_test.py Transports.test_grpc)
+tool_test(NAME "sessions name the members of each signature over WebSocket"
+  TIMEOUT 60 COMMAND session_transports_test.py Transports.test_websocket)
+tool_test(NAME "sessions name the members of each signature over Redis pub/sub"
+  TIMEOUT 60 COMMAND session_transports_test.py Transports.test_redis)
 tool_test(NAME "a signer that fails requests after its restart does not pass"
   TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Service.test_recovery)
 tool_test(NAME "a high s and a wrong recovery id fail where the chain needs their form"
