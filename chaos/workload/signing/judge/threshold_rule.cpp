@@ -290,9 +290,8 @@ class ThresholdCheck {
   [[nodiscard]] bool has_member_error(const Shortage& shortage, const SignRequest& request) const {
     const std::string& text = history_.plan().member_error;
     return !text.empty() && request.problem.str().find(text) != std::string::npos &&
-           !std::ranges::all_of(shortage.running, [this](const std::string& one) {
-             return tapped_.contains(one);
-           });
+           !std::ranges::all_of(shortage.running,
+                                [this](const std::string& one) { return tapped_.contains(one); });
   }
 
   // A member that has just returned may still refuse everything.
