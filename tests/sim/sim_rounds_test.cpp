@@ -137,11 +137,19 @@ TEST_CASE("dkls signers make their seeds where each answer is slower than the fi
     slow.amount = 350;
     REQUIRE(world.inject(slow));
   }
-  const Instant end = world.agenda.now() + seconds(15);
-  while (world.agenda.now() < end) (void)world.agenda.run_one();
-  CHECK(std::ranges::count_if(world.records().signer_notes, [](const SignerNote& note) {
-          return std::holds_alternative<signer::SeedsMade>(note.fact);
-        }) == 3 * 2);
+  // A peer may have the seeds of an attempt that the other one gave up just before its end.
+  const auto holders_after = [&](Duration time) {
+    const Instant end = world.agenda.now() + time;
+    while (world.agenda.now() < end) (void)world.agenda.run_one();
+    std::map<Hash32, int> out;
+    for (const SignerNote& note : world.records().signer_notes) {
+      if (const auto* made = std::get_if<signer::SeedsMade>(&note.fact)) ++out[made->seed_id];
+    }
+    return out;
+  };
+  const std::map<Hash32, int> holders = holders_after(seconds(15));
+  CHECK(std::ranges::count_if(holders, [](const auto& one) { return one.second == 2; }) == 3);
+  CHECK(holders_after(seconds(10)) == holders);
 }
 
 TEST_CASE("with two signers that send wrong dkls shares the one honest set is found") {
