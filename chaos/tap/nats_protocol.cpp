@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/text/words.h"
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/tap_protocol.h"
 #include "common/base/strings.h"

@@ -83,8 +83,9 @@ Result<DataExtent> write_until_full(const runtime::Descriptor& file) {
       out.bytes += static_cast<std::uint64_t>(more);
     else if (errno != ENOSPC && errno != EINTR)
       return Error{ErrorKind::Io, std::strerror(errno)};
-    else if (errno == ENOSPC && (size /= 2) == 0)
-      return out;
+    else if (errno == ENOSPC)
+      size /= 2;
+    if (size == 0) return out;
   }
   return Error{ErrorKind::Refused, "it does not become full: use a volume without compression"};
 }

@@ -206,10 +206,13 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
     for (const std::string& signal : probe_signals(rule, given, system)) {
       json turn = rule;
       turn["signal"] = signal;
+      // The file's `hold_ms` may suit only dead peers, whose connections fail at once.
+      if (length_ms > 0 && rule.contains("hold_ms"))
+        turn["hold_ms"] = std::max<std::uint64_t>(hold_ms, survivor_hold_ms(quorum_of(system)));
       if (turn.contains("trigger"))
         turn["trigger"]["at_ms"] = rule.at("trigger").at("at_ms").get<std::uint64_t>() + length_ms;
       extension.at("faults").push_back(turn);
-      length_ms += turns * hold_ms;
+      length_ms += turns * turn.value("hold_ms", hold_ms);
     }
     if (extension.at("faults").back() == given.at(i)) continue;
     const experiment::FaultRule& before = written.faults.at(i);

@@ -292,6 +292,8 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
   ++heartbeats_in_flight_;
   const std::size_t count = endpoints().size();
   ++digests_seen_;
+  // One that waits at a paused member cannot show whether the others sign.
+  for (std::size_t i = 0; i < count && is_down(next_endpoint_ % count); ++i) ++next_endpoint_;
   extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
                     [this, tried, count](const Result<Answer>& answer) {
                       --heartbeats_in_flight_;

@@ -89,6 +89,8 @@ class SigningWorkload : public Workload, private Client {
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
   [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
+  // The endpoint is the own address of a part that is down.
+  [[nodiscard]] virtual bool is_down(std::size_t /*endpoint*/) const { return false; }
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.

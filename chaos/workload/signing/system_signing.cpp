@@ -42,10 +42,12 @@ std::int64_t& unused_slot_of(const SigningPlan& plan) {
 class SystemSigning final : public SigningWorkload, public targets::FaultObserver {
  public:
   SystemSigning(runtime::EventLoop& loop, targets::SystemSubject& system,
-                SigningWorkloadSetup setup, record::RecordWriter taps)
+                const experiment::SystemPlan& plan, SigningWorkloadSetup setup,
+                record::RecordWriter taps)
       : SigningWorkload(loop, std::move(setup)),
         loop_(loop),
         system_(system),
+        plan_(plan),
         taps_(std::move(taps)) {}
 
   // ---- Workload
@@ -121,9 +123,16 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   workload::Client& signer() const override { return *signer_; }
   bool is_disturbed() const override { return system_.is_disturbed(); }
   targets::QuorumStatus quorum() const override { return system_.quorum_status(); }
+  bool is_down(std::size_t endpoint) const override {
+    const std::vector<std::string>& urls = setup().plan.client.request.urls;
+    const auto* part =
+        endpoint < urls.size() ? experiment::part_at(plan_, urls[endpoint]) : nullptr;
+    return part != nullptr && !system_.victims().serving({part->name, part->name});
+  }
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
+  const experiment::SystemPlan& plan_;
   record::RecordWriter taps_;
   std::unique_ptr<SignerClient> signer_;
   std::string series_folder_;
@@ -163,8 +172,8 @@ Result<std::unique_ptr<Workload>> make_system_signing(const WorkloadContext& con
   record::RecordWriter taps;
   if (const Status made = taps.create(context.run_dir, record::kTapsRecord); !made)
     return Error{ErrorKind::Preflight, made.error().message};
-  auto workload = std::make_unique<SystemSigning>(context.loop, context.system, setup_of(context),
-                                                  std::move(taps));
+  auto workload = std::make_unique<SystemSigning>(
+      context.loop, context.system, *context.experiment.system, setup_of(context), std::move(taps));
   context.system.observe(*workload);
   return std::unique_ptr<Workload>(std::move(workload));
 }

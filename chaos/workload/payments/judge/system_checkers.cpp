@@ -82,7 +82,7 @@ std::vector<judge::QuorumOperation> orders_to_sign(const SystemHistory& history,
     judge::QuorumOperation one{op, order.seen.has_value(), awaited_coin(facts, order, heights)};
     one.request.answered_us =
         std::max(op.invoked_us, order.seen ? order.seen->seen_us : order.pending->to);
-    out.push_back(std::move(one));
+    out.push_back(one);
   }
   return out;
 }

@@ -99,9 +99,11 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
                    first.requests,
                    {since_us, stretch.time.to - 1},
                    rejoin_cause(unproven)});
-  for (const ProbeRun& probe : fired_probes(history, "member-rejoins")) {
-    if (probe.time.contains(stretch.time.from, stretch.time.to))
-      stretch.down.insert(suspects.begin(), suspects.end());
+  for (const char* name : {"member-rejoins", "threshold-enforced"}) {
+    for (const ProbeRun& probe : fired_probes(history, name)) {
+      if (probe.time.contains(stretch.time.from, stretch.time.to))
+        stretch.down.insert(suspects.begin(), suspects.end());
+    }
   }
   return true;
 }
