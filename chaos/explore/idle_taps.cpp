@@ -45,6 +45,14 @@ std::string why_idle(const ExploredTap& tap, bool has_procedure) {
 std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& observation,
                                    const std::vector<Cell>& cells, bool may_fail_over) {
   const bool is_undecided = std::ranges::any_of(cells, has_yet_to_observe);
+  const auto has_traffic = [&](const ExploredTap& tap) {
+    return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
+           std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
+           has_rare_point(observation, tap.name);
+  };
+  // A quorum need not use all its members, and they all get taps.
+  const bool sees_members = std::ranges::any_of(
+      topology.taps, [&](const ExploredTap& tap) { return tap.is_members && has_traffic(tap); });
   std::vector<ExploredTap> out = topology.taps;
   std::erase_if(out, [&](const ExploredTap& tap) {
     const auto is_tried_in_procedure = [&tap](const Cell& cell) {
@@ -54,9 +62,7 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
       return has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
              has_fault_at_tap(cell, tap.name);
     };
-    return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
-           std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
-           has_rare_point(observation, tap.name) ||
+    return has_traffic(tap) || (tap.is_members && sees_members) ||
            (tap.is_standby && (may_fail_over || std::ranges::any_of(cells, tries_failover))) ||
            (tap.is_for_procedures &&
             (is_undecided || std::ranges::any_of(cells, is_tried_in_procedure)));

@@ -66,10 +66,12 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
                          .is_supervised = experiment::is_restarted_by_others(part),
                          .is_replicated = part.target.replicated});
   }
-  for (const experiment::TapPlan& tap : system.taps)
+  for (const experiment::TapPlan& tap : system.taps) {
+    const experiment::TapEnds ends = experiment::members_at(system, tap);
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen,
-                        lists(scope.procedure_taps, tap.name),
-                        lists(scope.standby_taps, tap.name)});
+                        lists(scope.procedure_taps, tap.name), lists(scope.standby_taps, tap.name),
+                        tap.listen.empty() && !(ends.client.empty() && ends.server.empty())});
+  }
   for (const auto& place : system.places) {
     for (const std::string& host : place->host_names()) out.hosts.push_back(host);
   }

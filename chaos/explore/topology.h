@@ -33,6 +33,7 @@ struct ExploredTap {
   std::string address;             // that its clients connect to
   bool is_for_procedures = false;  // `explore.procedure_taps` lists it
   bool is_standby = false;         // `explore.standby_taps` does
+  bool is_members = false;         // it redirects connections from or to a member of the quorum
 };
 
 struct Topology {
