@@ -2,6 +2,7 @@
 #include "chaos/explore/idle_taps.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "chaos/experiment/part_plan.h"
@@ -51,8 +52,10 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
            has_rare_point(observation, tap.name);
   };
   // A quorum need not use all its members, and they all get taps.
-  const bool sees_members = std::ranges::any_of(
-      topology.taps, [&](const ExploredTap& tap) { return tap.is_members && has_traffic(tap); });
+  std::set<std::string> used_families;
+  for (const ExploredTap& tap : topology.taps) {
+    if (!tap.family.empty() && has_traffic(tap)) used_families.insert(tap.family);
+  }
   std::vector<ExploredTap> out = topology.taps;
   std::erase_if(out, [&](const ExploredTap& tap) {
     const auto is_tried_in_procedure = [&tap](const Cell& cell) {
@@ -62,7 +65,8 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
       return has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
              has_fault_at_tap(cell, tap.name);
     };
-    return has_traffic(tap) || (tap.is_members && sees_members) ||
+    return has_traffic(tap) ||
+           (!tap.is_standby && !tap.is_for_procedures && used_families.contains(tap.family)) ||
            (tap.is_standby && (may_fail_over || std::ranges::any_of(cells, tries_failover))) ||
            (tap.is_for_procedures &&
             (is_undecided || std::ranges::any_of(cells, is_tried_in_procedure)));

@@ -4,8 +4,8 @@
 //
 // Invariant: an exploration passes with such a tap only if `explore.procedure_taps` or
 // `explore.standby_taps` lists it, and a fault has held at one of its messages, during a procedure
-// or after another fault. A tap that redirects a member's connections cannot be bypassed, so it
-// needs no traffic if another such tap has some.
+// or after another fault. A tap that is not listed needs no traffic if another one of its
+// ExploredTap::family has some.
 #pragma once
 
 #include <vector>

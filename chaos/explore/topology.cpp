@@ -69,8 +69,10 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
   for (const experiment::TapPlan& tap : system.taps) {
     const experiment::TapEnds ends = experiment::members_at(system, tap);
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen,
-                        lists(scope.procedure_taps, tap.name), lists(scope.standby_taps, tap.name),
-                        tap.listen.empty() && !(ends.client.empty() && ends.server.empty())});
+                        lists(scope.procedure_taps, tap.name),
+                        lists(scope.standby_taps, tap.name)});
+    if (tap.listen.empty() && !(ends.client.empty() && ends.server.empty()))
+      out.taps.back().family = ends.server.empty() ? tap.to : "members";
   }
   for (const auto& place : system.places) {
     for (const std::string& host : place->host_names()) out.hosts.push_back(host);

@@ -33,7 +33,9 @@ struct ExploredTap {
   std::string address;             // that its clients connect to
   bool is_for_procedures = false;  // `explore.procedure_taps` lists it
   bool is_standby = false;         // `explore.standby_taps` does
-  bool is_members = false;         // it redirects connections from or to a member of the quorum
+  // Equal for the taps that redirect connections to the members of the quorum, and for those that
+  // redirect the members' connections to one server. Empty for any other tap.
+  std::string family = {};
 };
 
 struct Topology {

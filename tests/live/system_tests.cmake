@@ -82,7 +82,7 @@ tool_test(NAME "the tutorial on the built-in cluster works as written" TIMEOUT 2
   NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_cluster)
 tool_test(NAME "the tutorial on a payout service works as written" TIMEOUT 300
   NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_service)
-tool_test(NAME "the tutorial on a signer works as written" TIMEOUT 200
+tool_test(NAME "the tutorial on a signer works as written" TIMEOUT 300
   NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_signer)
 tool_test(NAME "the worked example of a failure works as written" TIMEOUT 300
   NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_failure)

@@ -19,6 +19,7 @@
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/follow_ups.h"
+#include "chaos/explore/idle_taps.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
@@ -1874,6 +1875,19 @@ TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass with
                   "node.pay.answer.before/SIGKILL+lose/sender/spare.update.answer.before"});
   planned.add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
+}
+
+TEST_CASE("a member's idle tap is excused only by traffic at a tap of its family") {
+  Topology topology;
+  topology.taps = {{"to-a", "a:1", false, false, "members"},
+                   {"to-b", "b:1", false, false, "members"},
+                   {"to-spare", "c:1", false, true, "members"},
+                   {"a-db", "db:2", false, false, "db:2"}};
+  Observation seen;
+  seen.steps.emplace_back().via = "to-a";
+  Sentences idle;
+  for (const ExploredTap& tap : idle_taps(topology, seen, {}, false)) idle.push_back(tap.name);
+  CHECK(idle == Sentences{"to-spare", "a-db"});
 }
 
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
