@@ -41,21 +41,33 @@ std::string why_idle(const ExploredTap& tap, bool has_procedure) {
          ". If only a procedure uses its server, list it under `explore.procedure_taps`";
 }
 
+bool has_traffic(const Observation& observation, const ExploredTap& tap) {
+  return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
+         std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
+         has_rare_point(observation, tap.name);
+}
+
 }  // namespace
+
+std::vector<std::string> unused_member_taps(const Topology& topology,
+                                            const Observation& observation) {
+  std::set<std::string> used_families;
+  for (const ExploredTap& tap : topology.taps) {
+    if (!tap.family.empty() && has_traffic(observation, tap)) used_families.insert(tap.family);
+  }
+  std::vector<std::string> out;
+  for (const ExploredTap& tap : topology.taps) {
+    if (used_families.contains(tap.family) && !tap.is_standby && !tap.is_for_procedures &&
+        !has_traffic(observation, tap))
+      out.push_back(tap.name);
+  }
+  return out;
+}
 
 std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& observation,
                                    const std::vector<Cell>& cells, bool may_fail_over) {
   const bool is_undecided = std::ranges::any_of(cells, has_yet_to_observe);
-  const auto has_traffic = [&](const ExploredTap& tap) {
-    return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
-           std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
-           has_rare_point(observation, tap.name);
-  };
-  // A quorum need not use all its members, and they all get taps.
-  std::set<std::string> used_families;
-  for (const ExploredTap& tap : topology.taps) {
-    if (!tap.family.empty() && has_traffic(tap)) used_families.insert(tap.family);
-  }
+  const std::vector<std::string> unused = unused_member_taps(topology, observation);
   std::vector<ExploredTap> out = topology.taps;
   std::erase_if(out, [&](const ExploredTap& tap) {
     const auto is_tried_in_procedure = [&tap](const Cell& cell) {
@@ -65,8 +77,7 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
       return has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
              has_fault_at_tap(cell, tap.name);
     };
-    return has_traffic(tap) ||
-           (!tap.is_standby && !tap.is_for_procedures && used_families.contains(tap.family)) ||
+    return has_traffic(observation, tap) || std::ranges::count(unused, tap.name) > 0 ||
            (tap.is_standby && (may_fail_over || std::ranges::any_of(cells, tries_failover))) ||
            (tap.is_for_procedures &&
             (is_undecided || std::ranges::any_of(cells, is_tried_in_procedure)));

@@ -4,16 +4,20 @@
 //
 // Invariant: an exploration passes with such a tap only if `explore.procedure_taps` or
 // `explore.standby_taps` lists it, and a fault has held at one of its messages, during a procedure
-// or after another fault. A tap that is not listed needs no traffic if another one of its
-// ExploredTap::family has some.
+// or after another fault. The exception is unused_member_taps().
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "chaos/explore/plan.h"
 
 namespace roulette::chaos::explore {
 
+// The unlisted taps without traffic whose ExploredTap::family has some: a quorum need not use all
+// its members. They prevent no pass, because a connection that bypassed one is a gap (untapped.h).
+[[nodiscard]] std::vector<std::string> unused_member_taps(const Topology& topology,
+                                                          const Observation& observation);
 // A listed tap is left out if one of `cells` has a fault there during a procedure, and while a
 // procedure has yet to be observed: its cell prevents a pass until then. Likewise, a standby's is
 // left out if a cell has a second fault there, and with `may_fail_over`.

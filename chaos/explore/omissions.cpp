@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/places.h"
@@ -105,6 +106,8 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
        ": listed under `explore.procedure_taps`");
   note("pauses, delays and outages at the taps ", context.scope.standby_taps,
        ": listed under `explore.standby_taps`");
+  note("faults at the taps ", unused_member_taps(context.topology, observation),
+       ": the quorum did not use them in the observing run");
   note("kills at the rare calls and changes of the start of ", context.scope.untested_repairs,
        ": listed under `explore.untested_repairs`");
   note("kills at the system calls of the recovery of ",

@@ -71,7 +71,9 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen,
                         lists(scope.procedure_taps, tap.name),
                         lists(scope.standby_taps, tap.name)});
-    if (tap.listen.empty() && !(ends.client.empty() && ends.server.empty()))
+    const auto part = std::ranges::find(system.parts, tap.beside, &experiment::PartPlan::name);
+    const bool is_watched = part != system.parts.end() && part->target.is_container;
+    if (is_watched && tap.listen.empty() && !(ends.client.empty() && ends.server.empty()))
       out.taps.back().family = ends.server.empty() ? tap.to : "members";
   }
   for (const auto& place : system.places) {

@@ -34,7 +34,8 @@ struct ExploredTap {
   bool is_for_procedures = false;  // `explore.procedure_taps` lists it
   bool is_standby = false;         // `explore.standby_taps` does
   // Equal for the taps that redirect connections to the members of the quorum, and for those that
-  // redirect the members' connections to one server. Empty for any other tap.
+  // redirect the members' connections to one server. Empty for any other tap, and where the run
+  // does not watch the connections of the tap's part.
   std::string family = {};
 };
 

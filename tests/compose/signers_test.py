@@ -41,10 +41,22 @@ class Signers(stack.StackTest):
         self.proven_fault({"tmpfs": ["/data:size=4m"]}, {"data": {"dir": "/data"}},
                           {"do": "fill-disk", "for_ms": 1000})
 
+    def test_taps_that_share_a_port_do_not_cover_another_server_on_it(self):
+        """signer-1 asks signer-2, and has taps only to two other servers on that port."""
+        taps = {f"to-{name}": {"beside": "signer-1", "to": f"{name}:7000"}
+                for name in ("signer-3", "spare")}
+        (self.folder / "compose.override.yaml").write_text(json.dumps({
+            "services": {"spare": {"image": "localhost/base:1", "command": ["sleep", "600"]}},
+            "x-roulette": {"taps": taps}}))
+        explored = self.explore(2, "--observe")
+        self.assertIn("(missing)/a tap for signer-1:7000",
+                      [cell["id"] for cell in explored["cells"]])
+
     def test_the_correct_group_passes(self):
         explored = self.explore(0, "--minutes", "30")
         self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
         self.assertTrue([cell for cell in explored["cells"] if cell["point"].startswith("signer-")])
+        self.assertIn("the quorum did not use them", json.dumps(explored))
         self.check_nothing_is_left()
 
 

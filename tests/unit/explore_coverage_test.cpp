@@ -1888,6 +1888,7 @@ TEST_CASE("a member's idle tap is excused only by traffic at a tap of its family
   Sentences idle;
   for (const ExploredTap& tap : idle_taps(topology, seen, {}, false)) idle.push_back(tap.name);
   CHECK(idle == Sentences{"to-spare", "a-db"});
+  CHECK(unused_member_taps(topology, seen) == Sentences{"to-b"});
 }
 
 TEST_CASE("a provoked write within a transaction is tried at its commit") {

@@ -32,6 +32,11 @@ bool runs_in_network(const experiment::TapPlan& tap, const PartVictims& parts,
   return std::ranges::count(all, location.pod_uid, &Location::pod_uid) > 0;
 }
 
+// Taps that share a port each take only the addresses of their own server.
+bool takes_whole_port(const experiment::TapPlan& tap, const Location& location) {
+  return tap.listen.empty() && location.taps_by_port && !tap.shares_port;
+}
+
 }  // namespace
 
 UntappedWatch::UntappedWatch(SystemState& system, const PartVictims& parts)
@@ -47,7 +52,16 @@ void UntappedWatch::follow() {
   for (const auto& [name, member] : parts_.members()) {
     if (!is_watched_part(member.part.plan())) continue;
     for (Location& location : member.part.locations()) {
-      for (const std::string& address : location.addresses) part_at_[address] = name;
+      for (const std::string& address : location.addresses) {
+        if (std::exchange(part_at_[address], name) == name) continue;
+        // It stays an address of this part's taps, although another part may get it later.
+        const auto is_its = [this, &part = name](const std::string& one) {
+          return part_at_.contains(one) && part_at_.at(one) == part;
+        };
+        for (auto& [tap, servers] : servers_of_tap_) {
+          if (std::ranges::any_of(servers, is_its)) servers.insert(address);
+        }
+      }
       if (networks_.contains(location.pod_uid)) continue;  // a second watch would end the first
       auto known = before.extract(location.pod_uid);
       const auto network = known ? known.mapped() : std::make_shared<Network>(Network{name, {}});
@@ -85,7 +99,7 @@ void UntappedWatch::resolve_servers(const Network& network) {
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     const auto server = experiment::split_address(tap.to);
     if (!server || !runs_in_network(tap, parts_, network.part, network.location)) continue;
-    if (tap.listen.empty() && network.location.taps_by_port) continue;
+    if (takes_whole_port(tap, network.location)) continue;
     if (const std::string address = canonical_ip(server->host); !address.empty()) {
       servers_of_tap_[tap.name].insert(address);
       continue;
@@ -113,7 +127,7 @@ bool UntappedWatch::has_tap_for(const Network& network, const SeenServer& server
     if (!address || address->port != server.port ||
         !runs_in_network(tap, parts_, network.part, network.location))
       return false;
-    if (tap.listen.empty() && network.location.taps_by_port) return true;
+    if (takes_whole_port(tap, network.location)) return true;
     const auto known = servers_of_tap_.find(tap.name);
     return known != servers_of_tap_.end() &&
            std::ranges::count(known->second, owner(server.address), owner) > 0;
