@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "chaos/experiment/part_plan.h"
+#include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/client_control.h"
 #include "chaos/fault/fault_kind.h"
@@ -54,6 +55,13 @@ Duration planned_length(const experiment::FaultInstance& plan) {
   return out;
 }
 
+std::size_t first_closing_fault(const experiment::Experiment& experiment,
+                                const experiment::Schedule& schedule) {
+  const std::size_t rule = experiment.faults.size() - experiment::closing_rules(experiment);
+  return static_cast<std::size_t>(std::ranges::count_if(
+      schedule.instances, [rule](const auto& fault) { return fault.rule < rule; }));
+}
+
 }  // namespace
 
 FaultSequence::FaultSequence(const experiment::Experiment& experiment,
@@ -66,6 +74,7 @@ FaultSequence::FaultSequence(const experiment::Experiment& experiment,
       workload_(workload),
       requests_(std::move(requests)),
       return_limit_(return_limit),
+      first_closing_(first_closing_fault(experiment, schedule)),
       began_(began),
       now_(began),
       since_(began),
@@ -78,7 +87,7 @@ void FaultSequence::advance(Instant now) {
   if (finished()) return;
   now_ = now;
   const workload::Outcomes outcomes = workload_.outcomes();
-  if (!outcomes.violation.empty()) return stop(outcomes.violation, true);
+  if (!outcomes.violation.empty()) return stop(outcomes.violation);
   if (step_ == Step::Baseline && now >= began_ + seconds(experiment_.workload.undisturbed_s))
     enter(Step::Success);
   if (step_ == Step::Success || step_ == Step::Turn) follow_backlog(outcomes);
@@ -114,33 +123,30 @@ void FaultSequence::await_success(const workload::Outcomes& outcomes) {
     busy_ = now_;
     return enter(next_ == schedule_.instances.size() ? Step::Watch : Step::Turn);
   }
-  if (experiment_.sequence->survey && !outcomes.admits_fault) workload_.interrupt_hold();
   const Duration limit = workload_.success_limit();
   if (waited_since(since_) < limit) return send_when_due(kLongestPause);
-  stop("no new operation succeeded within " + whole_seconds(limit), true);
+  stop("no new operation succeeded within " + whole_seconds(limit));
 }
 
 void FaultSequence::await_turn(const workload::Outcomes& outcomes) {
   // A probe of several steps is evidence only as a whole.
   const bool continues_rule = next_ > 0 && &rule_of(next_) == &rule_of(next_ - 1);
-  if (!continues_rule && now_ >= began_ + seconds(experiment_.workload.duration_s))
-    return stop("duration_s was over", false);
+  if (!continues_rule && next_ < first_closing_ &&
+      now_ >= began_ + seconds(experiment_.workload.duration_s))
+    return skip_to_closing();
   if (!is_idle(outcomes, over_)) busy_ = now_;
   const Duration limit = workload_.success_limit();
   const bool in_time = waited_since(since_) < limit;
   if (could_hide_a_loss(outcomes)) {
-    if (!in_time)
-      stop("an accepted operation was not complete after " + whole_seconds(limit), true);
+    if (!in_time) stop("an accepted operation was not complete after " + whole_seconds(limit));
     return;
   }
-  const bool surveys = experiment_.sequence->survey;
   const bool has_room = outcomes.admits_fault && !could_hide_a_repetition(outcomes);
-  if (surveys && !has_room) workload_.interrupt_hold();
   if (in_time && !has_room) return;
-  if (in_time && !surveys && (could_hide_a_retry(outcomes) || could_end_a_hold(outcomes))) return;
+  if (in_time && (could_hide_a_retry(outcomes) || could_end_a_hold(outcomes))) return;
   if (!ready_) ready_ = now_;
   if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
-  const bool is_confined = in_time && !surveys && !cells_at_risk(outcomes).empty();
+  const bool is_confined = in_time && !cells_at_risk(outcomes).empty();
   faults_.confine_restarts(is_confined ? restarted_by_next_cell() : Parts{});
   first_ = next_;
   busy_ = now_ - kIdleBeforeFault;
@@ -177,9 +183,7 @@ void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
     const std::uint32_t wait_ms = experiment_.sequence->wait_ms;
     const bool has_missed = index > first_ && rule_of(first_).fault->is_activity &&
                             faults_.stage(first_) == Stage::Recovered;
-    // A survey does not sit out a hold for a point that may need a block.
-    const Duration waited = experiment_.sequence->survey ? now_ - since_ : waited_since(since_);
-    if (!has_missed && waited < milliseconds(wait_ms)) {
+    if (!has_missed && waited_since(since_) < milliseconds(wait_ms)) {
       // A second fault is meant for the recovery, which a new operation could overtake.
       if (index > first_ && now_ - since_ < milliseconds(wait_ms / 2)) return;
       const bool plentiful = workload_.lifetime() == workload::Lifetime::Immediate;
@@ -227,16 +231,25 @@ void FaultSequence::watch(const workload::Outcomes& outcomes) {
   if (now_ - busy_ >= kIdleBeforeFault) send_when_due(kWatchPause);
 }
 
-void FaultSequence::stop(const std::string& why, bool is_problem) {
-  if (is_problem) {
-    problem_ = "the sequence stopped " +
-               (next_ == 0 ? "before its first fault" : "after fault " + std::to_string(next_)) +
-               ": " + why;
-  }
-  for (std::size_t i = first_; i < schedule_.instances.size(); ++i) {
+void FaultSequence::skip_to_closing() {
+  give_up_before(first_closing_, "duration_s was over");
+  if (first_closing_ == schedule_.instances.size()) return enter(Step::Watch);
+  next_ = first_closing_;
+  wrong_guesses_ = 0;
+}
+
+void FaultSequence::stop(const std::string& problem) {
+  problem_ = "the sequence stopped " +
+             (next_ == 0 ? "before its first fault" : "after fault " + std::to_string(next_)) +
+             ": " + problem;
+  give_up_before(schedule_.instances.size(), problem);
+  enter(Step::Finished);
+}
+
+void FaultSequence::give_up_before(std::size_t end, const std::string& why) {
+  for (std::size_t i = first_; i < end; ++i) {
     if (faults_.stage(i) == Stage::Pending) faults_.give_up(i, "the sequence had stopped: " + why);
   }
-  enter(is_problem ? Step::Finished : Step::Watch);
 }
 
 // ---- what they ask ----
@@ -259,22 +272,17 @@ bool FaultSequence::could_hide_a_loss(const workload::Outcomes& outcomes) const 
   if (past_.empty() || outcomes.unfinished.empty()) return false;
   const fault::ClientFault* client = fault::client_fault(rule_of(next_).fault->name);
   if (client != nullptr && client->repetition() == fault::Repetition::Later) return true;
-  const bool restarts = !restarted_by_next_cell().empty();
-  if (!experiment_.sequence->survey) return restarts;
-  // A survey does not wait for what another restart has left. But each fault starts the deadline
-  // anew, so it pauses once an operation seems lost.
-  return std::ranges::any_of(outcomes.unfinished, [&](Instant requested) {
-    const PastCell* cell = cell_that_met(requested);
-    if (cell != nullptr && now_ - cell->over > workload_.longest_lease()) return true;
-    return restarts && (cell == nullptr || cell->restarted.empty());
-  });
+  return !restarted_by_next_cell().empty();
 }
 
 // Likewise, it would cancel a retry that the service has planned in memory, and that pays again.
-// That is not waited for after a cell that has restarted the same parts itself.
+// That is not waited for after a cell that has restarted the same parts itself, unless the restart
+// closes the run.
 bool FaultSequence::could_hide_a_retry(const workload::Outcomes& outcomes) const {
   const Parts parts = restarted_by_next_cell();
-  const auto differs = [&parts](const PastCell* cell) { return cell->restarted != parts; };
+  const auto differs = [&](const PastCell* cell) {
+    return next_ >= first_closing_ || cell->restarted != parts;
+  };
   return !parts.empty() && std::ranges::any_of(cells_at_risk(outcomes), differs);
 }
 
@@ -285,7 +293,7 @@ std::vector<const FaultSequence::PastCell*> FaultSequence::cells_at_risk(
   if (requests_.open() > 0) out.push_back(&past_.back());
   for (const Instant requested : outcomes.unreported) out.push_back(cell_that_met(requested));
   std::erase_if(out, [this](const PastCell* cell) {
-    return cell == nullptr || waited_since(cell->over) >= kRetryWatch;
+    return cell == nullptr || cell->is_closing || waited_since(cell->over) >= kRetryWatch;
   });
   return out;
 }
@@ -325,7 +333,7 @@ bool FaultSequence::cell_in_progress() {
         search + planned_length(schedule_.instances[i]) + return_limit_ + kBeyondReturnLimit;
     const Instant from = std::max(due_, faults_.last_injection());
     if ((stage == Stage::Starting ? waited_since(from) : now_ - from) >= limit)
-      stop("fault " + std::to_string(i + 1) + " was not over after " + whole_seconds(limit), true);
+      stop("fault " + std::to_string(i + 1) + " was not over after " + whole_seconds(limit));
   }
   return any;
 }
@@ -358,7 +366,7 @@ bool FaultSequence::is_worth_a_guess(std::size_t index, const std::string& part)
 }
 
 void FaultSequence::remember_cell() {
-  PastCell& cell = past_.emplace_back(PastCell{now_, {}});
+  PastCell& cell = past_.emplace_back(PastCell{now_, {}, first_ >= first_closing_});
   for (std::size_t i = first_; i < next_; ++i) {
     if (const std::string& spared = faults_.spared(i); !spared.empty())
       victims_seen_[aim_of(schedule_.instances[i])].insert(spared);

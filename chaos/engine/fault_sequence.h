@@ -46,6 +46,7 @@ class FaultSequence {
   struct PastCell {
     Instant over;
     Parts restarted;
+    bool is_closing = false;
   };
 
   void enter(Step step);
@@ -58,7 +59,9 @@ class FaultSequence {
   void make_next_due();
   void repeat_turn();
   void remember_cell();
-  void stop(const std::string& why, bool is_problem);
+  void skip_to_closing();
+  void stop(const std::string& problem);
+  void give_up_before(std::size_t end, const std::string& why);
 
   // Sends an operation if one is due. The pause after it doubles each time, up to `longest`.
   void send_when_due(Duration longest);
@@ -67,7 +70,7 @@ class FaultSequence {
   [[nodiscard]] bool could_hide_a_retry(const workload::Outcomes& outcomes) const;
   [[nodiscard]] bool could_end_a_hold(const workload::Outcomes& outcomes) const;
   [[nodiscard]] bool could_hide_a_repetition(const workload::Outcomes& outcomes) const;
-  // Those after which the service may still have a retry planned.
+  // Those after which the service may still have a retry planned. Closing cells share one watch.
   [[nodiscard]] std::vector<const PastCell*> cells_at_risk(
       const workload::Outcomes& outcomes) const;
   // The first one that was not over when an operation was requested; null if there is none.
@@ -87,6 +90,7 @@ class FaultSequence {
   workload::Workload& workload_;
   Requests requests_;
   Duration return_limit_;
+  std::size_t first_closing_;  // of `sequence.closing`; without it, the number of faults
   Instant began_, now_;
   Step step_ = Step::Baseline;
   Instant since_;                     // when the wait of this step began

@@ -34,8 +34,16 @@ LineMap with_moved_rules(const LineMap& lines, const json& before, const json& a
 
 }  // namespace
 
+void count_closing_rule(json& extension) {
+  const std::size_t closing = extension.value("sequence", json::object()).value("closing", 0U);
+  if (closing > 0) extension.at("sequence")["closing"] = closing + 1;
+}
+
 Result<Experiment> completed(Result<Experiment> written) {
   if (!written || !written->system) return written;
+  if (written->sequence && written->sequence->survey)
+    return error_at(written->path, line_of_pointer(written->lines, "/extensions/0/sequence/survey"),
+                    "`sequence.survey` is no longer supported: remove the key");
   YamlDocument document;
   if (const auto parsed = parse_yaml(written->text, written->path, document.tree); !parsed)
     return parsed.error();

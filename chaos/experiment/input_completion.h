@@ -17,7 +17,10 @@ struct InputCompletion {
   void (*complete)(const Experiment& written, json& extension) = nullptr;
 };
 
-// An error is passed on.
+// For a completion that has added a rule to those of `sequence.closing`, if the file has any.
+void count_closing_rule(json& extension);
+
+// An error is passed on. A survey is refused: only stored runs may be surveys.
 [[nodiscard]] Result<Experiment> completed(Result<Experiment> written);
 
 }  // namespace roulette::chaos::experiment

@@ -158,7 +158,9 @@ std::string unknown_key(const json& schema, const std::string& pointer, const st
            "hyphens, and begin with a letter";
   std::vector<std::string> known;
   if (node != nullptr && node->contains("properties")) {
-    for (const auto& [name, inner] : node->at("properties").items()) known.push_back(name);
+    for (const auto& [name, inner] : node->at("properties").items()) {
+      if (!inner.contains("deprecated")) known.push_back(name);
+    }
   }
   if (const std::string belongs = where_it_belongs(schema, keys_of(pointer), key); !belongs.empty())
     return what + " here: it belongs in " + belongs;

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
@@ -29,12 +30,21 @@ std::string fault_sentence(const Experiment& experiment, const FaultInstance& in
   return point != nullptr ? out : out + " in its turn";
 }
 
+std::size_t closing_rules(const Experiment& experiment) {
+  json document;
+  if (!parse_yaml(experiment.text, experiment.path, document)) return 0;
+  const json::json_pointer key("/extensions/0/sequence/closing");
+  return document.contains(key) ? document.at(key).get<std::size_t>() : 0;
+}
+
 std::string sequence_sentence(const Experiment& experiment) {
   if (!experiment.sequence) return "";
+  const std::size_t closing = closing_rules(experiment);
   return "The faults are tried in this order for up to " +
          std::to_string(experiment.workload.duration_s) +
          " s, each after the system has recovered and completed a new operation." +
-         (experiment.sequence->survey ? " The run is a survey, and cannot pass." : "");
+         (closing > 0 ? " The last " + std::to_string(closing) + " may also come after that time."
+                      : "");
 }
 
 }  // namespace roulette::chaos::experiment

@@ -1,6 +1,7 @@
 // The faults of a file in words, with what only their rules know: anchors, and turns in a sequence.
 #pragma once
 
+#include <cstddef>
 #include <string>
 
 #include "chaos/experiment/schedule.h"
@@ -12,5 +13,7 @@ namespace roulette::chaos::experiment {
                                          const FaultInstance& instance);
 // How the faults of a file with `sequence` are tried; empty for any other file.
 [[nodiscard]] std::string sequence_sentence(const Experiment& experiment);
+// `sequence.closing`: how many rules at the end of `faults` get their turn even after `duration_s`.
+[[nodiscard]] std::size_t closing_rules(const Experiment& experiment);
 
 }  // namespace roulette::chaos::experiment

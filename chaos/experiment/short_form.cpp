@@ -57,6 +57,17 @@ void add_short_form_defaults(json& document) {
   extension.emplace("floor", json{{"settled", kShortFormSettled}, {"kills", 1U}});
 }
 
+// A key with `deprecated` is only read in the files of stored runs.
+json without_deprecated_keys(const json& schema) {
+  if (!schema.is_object()) return schema;
+  json out = json::object();
+  for (const auto& [key, inner] : schema.items()) {
+    if (!inner.is_object() || !inner.contains("deprecated"))
+      out[key] = without_deprecated_keys(inner);
+  }
+  return out;
+}
+
 }  // namespace
 
 bool is_short_form(const json& document) {
@@ -93,7 +104,7 @@ Result<YamlDocument> long_form(const YamlDocument& written, const std::string& n
 }
 
 json schema_of_both_forms() {
-  json schema = system_schema();
+  json schema = without_deprecated_keys(system_schema());
   json brief = short_form_root(schema);
   for (const std::string place : {"", "/definitions/roulette", "/definitions/system"}) {
     for (const auto& [key, value] : schema.at(json::json_pointer(place)).at("properties").items()) {

@@ -15,6 +15,17 @@
 namespace roulette::chaos::experiment {
 namespace {
 
+std::optional<PlanDefect> closing_defect(const json& sequence, const json& faults) {
+  const std::size_t closing = sequence.value("closing", 0U);
+  if (closing > faults.size())
+    return PlanDefect{"/sequence/closing", "it is more than the number of `faults`"};
+  if (closing > 0 && faults.at(faults.size() - closing).value("during_recovery", false))
+    return PlanDefect{
+        "/sequence/closing",
+        "the first closing fault has `during_recovery`: count the fault before it too"};
+  return std::nullopt;
+}
+
 // What must hold before `system` and its faults can be read. The pointer starts at the extension.
 std::optional<PlanDefect> system_keys_defect(const json& extension) {
   if (auto defect = workload_keys_defect(extension)) return defect;
@@ -24,7 +35,7 @@ std::optional<PlanDefect> system_keys_defect(const json& extension) {
     if (const auto defect = fault_keys_defect(faults[i], system, extension.contains("sequence")))
       return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
   }
-  return std::nullopt;
+  return closing_defect(extension.value("sequence", json::object()), faults);
 }
 
 // The report.json of released bundles lists both for every file, and signed plans contain the limit

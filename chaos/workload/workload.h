@@ -127,11 +127,6 @@ class Workload {
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }
   // How long a recovered system may take to complete an operation.
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }
-  // How long a fault may leave an operation waiting in a correct system.
-  [[nodiscard]] virtual Duration longest_lease() const { return success_limit(); }
-  // In a survey, to make room: it lets operations complete for a moment, and admits neither an
-  // operation nor a fault meanwhile. It may be called again and again.
-  virtual void interrupt_hold() {}
   // See fault::OperationControl.
   virtual void expect_fault(bool /*is_probe*/) {}
   // As admit(), for an operation that the sequence sends itself.

@@ -2,7 +2,8 @@
 
     released_names_test.py --write FOLDER    writes this build's lists, for a release
 
-Invariant: each list is {subject: [names]}. Today's list may have more, and never less.
+Invariant: each list is {subject: [names]}. Today's list may have more, and lacks only
+what is in RETIRED, for which the changelog has an upgrade step.
 """
 import functools
 import json
@@ -20,6 +21,8 @@ from released_samples import call, reads
 from run_tool import PATIENCE, ROOT, TOOL, Tool, roulette, wait_for
 
 METHODS = {"get", "put", "post", "delete", "patch"}
+RETIRED = ("/sequence/survey", "/explore/copy", "/explore/takeover_pause_ms",
+           "/explore/untested_repairs")
 
 
 def flags():
@@ -101,7 +104,8 @@ class ReleasedNames(unittest.TestCase):
     @reads(*LISTS)
     def test_names(self, file, _):
         for subject, names in json.loads(file.read_text()).items():
-            self.assertEqual(set(names) - set(today(file.name).get(subject, ())), set(), subject)
+            kept = {name for name in names if not name.endswith(RETIRED)}
+            self.assertEqual(kept - set(today(file.name).get(subject, ())), set(), subject)
 
 
 def write(folder):

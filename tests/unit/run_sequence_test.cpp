@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "chaos/engine/fault_sequence.h"
+#include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/sequence_rules.h"
@@ -41,7 +42,7 @@ std::string kill_sender_at(const std::string& trigger, const std::string& more =
   return "{target: sender, trigger: {point: " + trigger + "}, " + kRestart + more + "}";
 }
 
-Experiment file_with(const std::vector<std::string>& faults) {
+std::string text_with(const std::vector<std::string>& faults, const std::string& sequence_keys) {
   std::string text = R"(title: t
 description: d
 extensions:
@@ -58,18 +59,25 @@ extensions:
         accepted: [200]
         paid_within_s: 20
     workload: {clients: 1, rate_per_s: 0, duration_s: 100, undisturbed_s: 0}
-    sequence: {wait_ms: 4000, optional: true}
-    faults:
 )";
+  text += "    sequence: {wait_ms: 4000, optional: true" + sequence_keys + "}\n    faults:\n";
   for (const std::string& fault : faults) text += "      - " + fault + "\n";
-  const Result<Experiment> parsed = parse_experiment(text, "sequence.yaml");
+  return text;
+}
+
+Experiment file_with(const std::vector<std::string>& faults,
+                     const std::string& sequence_keys = "") {
+  const Result<Experiment> parsed =
+      parse_experiment(text_with(faults, sequence_keys), "sequence.yaml");
   if (!parsed) FAIL(parsed.error().message);
   return *parsed;
 }
 
 // The parts, the tap and the workload. Nothing happens unless the test says so.
 struct SequenceScene final : Victims, Points, Senders, FindsLeader, chaos::workload::Workload {
-  explicit SequenceScene(const std::vector<std::string>& faults) : experiment(file_with(faults)) {}
+  explicit SequenceScene(const std::vector<std::string>& faults,
+                         const std::string& sequence_keys = "")
+      : experiment(file_with(faults, sequence_keys)) {}
 
   std::vector<Victim> all() const override { return {{"payout", "payout"}, {"db", "db"}}; }
   std::optional<pid_t> pid(const Victim& /*victim*/) const override { return 4711; }
@@ -110,8 +118,6 @@ struct SequenceScene final : Victims, Points, Senders, FindsLeader, chaos::workl
   chaos::workload::Outcomes outcomes() override { return seen; }
   bool needs_more_load() override { return watches; }
   Duration success_limit() const override { return seconds(30); }
-  Duration longest_lease() const override { return seconds(10); }
-  void interrupt_hold() override { interrupted = true; }
   Duration suspended_since(Instant since) const override { return held ? now - since : Duration{}; }
 
   void wait(Duration time) {
@@ -166,7 +172,7 @@ struct SequenceScene final : Victims, Points, Senders, FindsLeader, chaos::workl
   chaos::workload::Outcomes seen;
   std::vector<Instant> sent;
   std::uint64_t open = 0;
-  bool held = false, interrupted = false, watches = false, can_lose = true;
+  bool held = false, watches = false, can_lose = true;
 
   runtime::EventLoop loop;
   Instant now = loop.now() + seconds(86'400);  // real time never catches up
@@ -418,56 +424,71 @@ TEST_CASE("sequence: a second kill that was armed early and taken back is not ar
   CHECK_FALSE(run.armed);
 }
 
-TEST_CASE("sequence: each cell may guess its sender, and a survey takes any") {
-  const bool survey = GENERATE(false, true);
+TEST_CASE("sequence: each cell may guess its sender") {
   SequenceScene run({kill_sender_at(kSend), kill_sender_at(kSend), kill_sender_at(kSend)});
-  run.experiment.sequence->survey = survey;
   run.succeed();
   run.pass_point();
   for (int cell = 0; cell < 2; ++cell) {
     run.recover_with_open_order(run.killed.back());
     run.sending = "db";
     run.pass_point();
-    if (survey) continue;
     run.wait(milliseconds(200));
     run.sending = "payout";
     run.pass_point();
   }
-  CHECK(run.killed == (survey ? Names{"payout", "db", "db"} : Names(3, "payout")));
+  CHECK(run.killed == Names(3, "payout"));
 }
 
-TEST_CASE("sequence: a survey does not wait for what a restart has left, unless it seems lost") {
-  SequenceScene run({kKillPayout, kKillDb, kKillPayout});
-  run.experiment.sequence->survey = true;
-  run.succeed();
-  run.seen.unfinished = run.seen.unreported = {run.sent.back()};
-  run.held = true;
-  run.recover("payout");
-  run.succeed();
-  REQUIRE(run.killed.size() == 2);
-  run.wait(seconds(11));
-  run.recover("db");
-  run.succeed();
-  run.wait(seconds(5));
-  CHECK(run.killed.size() == 2);
-  run.seen.unfinished.clear();
-  run.wait(seconds(3));
-  CHECK(run.killed.size() == 3);
-}
-
-TEST_CASE("sequence: only a survey interrupts the hold to make room") {
+TEST_CASE("sequence: a cell waits until the workload has room for it") {
   SequenceScene run({kKillPayout, kKillDb});
-  const bool surveys = GENERATE(false, true);
-  run.experiment.sequence->survey = surveys;
   run.succeed();
   run.recover("payout");
   run.seen.admits_fault = false;
   run.succeed();
-  CHECK(run.interrupted == surveys);
   CHECK(run.killed.size() == 1);
   run.seen.admits_fault = true;
   run.wait(seconds(1));
   CHECK(run.killed.size() == 2);
+}
+
+TEST_CASE("sequence: closing restarts wait for the hold of the last cell, and share their own") {
+  SequenceScene run({kKillPayout, kKillPayout, kKillDb}, ", closing: 2");
+  run.succeed();
+  run.recover_with_open_order("payout");
+  run.wait(seconds(20));
+  CHECK(run.killed.size() == 1);
+  run.held = false;
+  run.wait(milliseconds(200));
+  REQUIRE(run.killed.size() == 2);
+  run.recover_with_open_order("payout");
+  CHECK(run.killed == Names{"payout", "payout", "db"});
+}
+
+TEST_CASE("sequence: closing faults come after duration_s, but not after a violation") {
+  SequenceScene run({kKillPayout, kKillPayout, kKillDb}, ", closing: 1");
+  run.succeed();
+  run.recover("payout");
+  run.held = true;
+  run.wait(seconds(100));
+  const bool is_violated = GENERATE(false, true);
+  if (is_violated) run.seen.violation = "an order was paid twice";
+  run.succeed();
+  CHECK(run.killed == (is_violated ? Names{"payout"} : Names{"payout", "db"}));
+  CHECK(run.line(2)["had_turn"] == false);
+  CHECK(run.sequence.problem().empty() != is_violated);
+}
+
+TEST_CASE("sequence: a survey is read, but not run, and `closing` counts whole cells") {
+  const auto refusal = [](const std::string& keys) {
+    const auto read = parse_experiment_input(
+        text_with({kKillPayout, kill_at(kSend, ", during_recovery: true")}, keys), "f.yaml");
+    return read ? "" : read.error().message;
+  };
+  CHECK(file_with({kKillPayout}, ", survey: true").sequence->survey);
+  CHECK_THAT(refusal(", survey: true"), Catch::Contains("remove the key"));
+  CHECK_THAT(refusal(", closing: 1"), Catch::Contains("during_recovery"));
+  CHECK(refusal(", closing: 2").empty());
+  CHECK_THAT(refusal(", closing: 3"), Catch::Contains("more than the number"));
 }
 
 TEST_CASE("sequence: a pause at a step waits until few payments tie up coins, if it is optional") {
@@ -482,16 +503,6 @@ TEST_CASE("sequence: a pause at a step waits until few payments tie up coins, if
   run.seen.is_crowded = false;
   run.wait(seconds(1));
   CHECK(run.armed);
-}
-
-TEST_CASE("sequence: a survey waits for a point in real time, also during a hold") {
-  SequenceScene run({kill_at(kSend)});
-  const bool surveys = GENERATE(false, true);
-  run.experiment.sequence->survey = surveys;
-  run.succeed();
-  run.held = true;
-  run.wait(seconds(5));
-  CHECK(run.armed.has_value() != surveys);
 }
 
 TEST_CASE("sequence: passes count from the anchor, with one operation at a time") {

@@ -153,15 +153,6 @@ TEST_CASE("an unpaid order is waited for until stalls no longer explain it") {
   CHECK(run.wait(open) == waited_s);
 }
 
-TEST_CASE("a survey without an open order does not watch for all of paid_within_s") {
-  Waiting run;
-  run.plan.payment.paid_within_s = 600;
-  OpenOrders open = run.orders();
-  open.shorten_watch();
-  open.recovered();
-  CHECK(run.wait(open) == 10);
-}
-
 TEST_CASE("a run is hopeless when no order is accepted, or none is paid") {
   Waiting run;
   run.accepted.clear();
@@ -197,24 +188,6 @@ TEST_CASE("a hold lasts until every part is back, and orders wait for the block 
   ++height;
   CHECK(hold.admit_order());
   CHECK(hold.finish().size() == 1);
-}
-
-TEST_CASE("a hold is interrupted once after each fault, and then begins anew") {
-  runtime::EventLoop loop;
-  bool mining = true;
-  BlockHold hold(loop, seconds(3600), seconds(3600),
-                 {[&] { mining = false; }, [&] { mining = true; }, [] { return std::int64_t{0}; },
-                  [] { return false; }});
-  hold.begin();
-  hold.interrupt(milliseconds(1));
-  CHECK((mining && !hold.admit_order()));
-  REQUIRE(loop.run_until([&] { return !mining; }, seconds(60)));
-  hold.interrupt(milliseconds(1));
-  CHECK((!mining && hold.admit_order()));
-  hold.begin();
-  hold.interrupt(seconds(3600));
-  CHECK(mining);
-  CHECK(hold.finish().size() == 2);
 }
 
 TEST_CASE("a hold ends without a part that never comes back") {

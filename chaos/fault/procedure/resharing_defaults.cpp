@@ -1,6 +1,7 @@
 // What a file with a resharing gets when it is loaded for a run: see entries.h.
 #include <algorithm>
 
+#include "chaos/experiment/input_completion.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/procedure/entries.h"
 #include "chaos/fault/procedure/procedure_plan.h"
@@ -58,6 +59,7 @@ void complete_resharings(const experiment::Experiment& written, json& extension)
   const std::uint64_t load_s = written.workload.duration_s;
   if (!written.sequence) probe["trigger"]["at_ms"] = load_s * 1000;
   extension.at("faults").push_back(probe);
+  experiment::count_closing_rule(extension);
   const std::uint64_t turns = (quorum.parts.size() + quorum.threshold - 1) / quorum.threshold;
   extension.at("workload")["duration_s"] =
       load_s + (turns + 1) * (quorum.outage_ms + kRejoinTurnMarginMs) / 1000;

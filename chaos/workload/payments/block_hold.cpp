@@ -26,19 +26,6 @@ BlockHold::BlockHold(runtime::EventLoop& loop, Duration after_recovery, Duration
 
 void BlockHold::begin() {
   if (!enabled()) return;
-  may_interrupt_ = true;
-  start();
-}
-
-void BlockHold::interrupt(Duration length) {
-  if (!current_ || !std::exchange(may_interrupt_, false)) return;
-  release();
-  is_interrupted_ = true;
-  timer_.arm(loop_.now() + length);
-}
-
-void BlockHold::start() {
-  is_interrupted_ = false;
   if (!current_) {
     hooks_.stop_mining();
     current_ = MiningHold{loop_.now().us, 0, hooks_.height(), 0};
@@ -56,7 +43,6 @@ void BlockHold::allow_orders(std::uint32_t least) {
 }
 
 void BlockHold::look() {
-  if (is_interrupted_) return start();
   const Instant now = loop_.now();
   if (hooks_.is_disturbed() && now - last_fault_ < longest_absence_) {
     recovered_.reset();
@@ -71,7 +57,6 @@ void BlockHold::look() {
 
 void BlockHold::release() {
   timer_.cancel();
-  is_interrupted_ = false;
   if (!current_) return;
   current_->until_us = loop_.now().us;
   current_->until_height = hooks_.height();
@@ -81,7 +66,6 @@ void BlockHold::release() {
 }
 
 bool BlockHold::admit_order() {
-  if (is_interrupted_) return false;
   if (!current_) {
     return past_.empty() || hooks_.height() > past_.back().until_height ||
            loop_.now() - Instant{past_.back().until_us} >= kFirstBlockLimit;

@@ -4,7 +4,7 @@
 // passed, except by a fault of the chain. A fault during a hold extends it. New orders are limited
 // from the start of a hold until the first block after it, so that a wallet does not run out of
 // coins or reach the node's limit of 25 unconfirmed ancestors. Whether a hold was long enough is
-// the judge's decision. A survey may interrupt a hold.
+// the judge's decision.
 #pragma once
 
 #include <cstdint>
@@ -34,10 +34,6 @@ class BlockHold {
   [[nodiscard]] bool active() const { return current_.has_value(); }
   // Call before each fault.
   void begin();
-  // Mines for so long, to make room for more orders. A whole hold follows, so no deadline is nearer
-  // than without it. It has no effect a second time after one fault.
-  void interrupt(Duration length);
-  [[nodiscard]] bool is_interrupted() const { return is_interrupted_; }
   // Whether a new order may be sent now. A `true` uses up one of those that the hold allows.
   [[nodiscard]] bool admit_order();
   // The hold admits at least so many more orders, the first one now.
@@ -48,7 +44,6 @@ class BlockHold {
   [[nodiscard]] std::vector<MiningHold> finish();
 
  private:
-  void start();
   void look();
   void release();
 
@@ -61,7 +56,6 @@ class BlockHold {
   Instant last_fault_, next_order_;
   std::optional<Instant> recovered_;
   std::uint32_t orders_left_ = 0;
-  bool is_interrupted_ = false, may_interrupt_ = false;
 };
 
 }  // namespace roulette::chaos::workload::payments

@@ -67,7 +67,7 @@ Duration OpenOrders::payment_limit() const {
 }
 
 Duration OpenOrders::watch_after_recovery() const {
-  return has_short_watch_ ? kLateWork : std::max(paid_within_.value_or(kLateWork), kLateWork);
+  return std::max(paid_within_.value_or(kLateWork), kLateWork);
 }
 
 Duration OpenOrders::longest_wait() const {

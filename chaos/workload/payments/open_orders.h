@@ -33,8 +33,6 @@ class OpenOrders {
   // See Workload::watch_stalls(). An unpaid order is then waited for until the stalls no longer
   // explain it, within `wait_for_open_s`.
   void watch_stalls(std::function<Duration()> stalled);
-  // For a survey: with no open order, the run need not watch for all of `paid_within_s`.
-  void shorten_watch() { has_short_watch_ = true; }
   // A part is back, or a message was lost.
   void recovered();
   // Without a fault, the run may then end as soon as no order is open.
@@ -90,7 +88,7 @@ class OpenOrders {
   std::map<std::string, PaymentStatus> reported_;
   std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
   std::size_t watched_ = SIZE_MAX;  // of View::asked; `last_closed_` is about these
-  bool paid_ = false, watches_late_ = true, has_short_watch_ = false;
+  bool paid_ = false, watches_late_ = true;
 };
 
 }  // namespace roulette::chaos::workload::payments

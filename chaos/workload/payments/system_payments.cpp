@@ -52,9 +52,6 @@ constexpr Duration kTransactionLimit = milliseconds(1500);
 // After the last hold of a sequence: so many orders, or as many as are sent in this time.
 constexpr std::size_t kOrdersAfterSequence = 8;
 constexpr Duration kLoadAfterSequence = seconds(20);
-// Of a hold, beyond the time for a block. A service may spend only coins with several
-// confirmations.
-constexpr Duration kInterruption = seconds(3);
 constexpr std::uint32_t kOrdersOfProbe = 4;  // for each victim, in the hold of an earlier fault
 
 class SystemPayments final : public Workload,
@@ -109,8 +106,6 @@ class SystemPayments final : public Workload,
   }
   Outcomes outcomes() override;
   Duration success_limit() const override { return orders_->success_limit(); }
-  Duration longest_lease() const override { return seconds(plan_.chain.hold_blocks_s); }
-  void interrupt_hold() override;
   void expect_fault(bool is_probe) override { is_probing_ = is_probe; }
   bool admit_extra() override;
   bool is_saturated() const override { return experiment_.sequence && outcomes_->is_saturated(); }
@@ -392,7 +387,6 @@ void SystemPayments::watch_orders() {
                               [this]() -> const std::vector<Order>& { return payer_->asked(); },
                               [this]() -> const std::vector<Order>& { return payer_->accepted(); },
                               [this](const Order& order) { return is_in_block(order); }});
-  if (experiment_.sequence && experiment_.sequence->survey) orders_->shorten_watch();
   const auto state_of = [this](const Order& order) {
     return OrderOutcomes::State{
         payer_->first_requested(order), payer_->is_accepted(order),     is_in_block(order),
@@ -434,17 +428,10 @@ bool SystemPayments::admit_extra() {
   return true;
 }
 
-// That time counts towards `paid_within_s`, and must not use it up.
-void SystemPayments::interrupt_hold() {
-  const Duration length = milliseconds(plan_.chain.mine_every_ms) + kInterruption;
-  const auto& within_s = plan_.payment.paid_within_s;
-  if (!within_s || length * 2 <= seconds(*within_s)) hold_->interrupt(length);
-}
-
 // The cells share their holds, so every order until now had an excuse to be refused.
 bool SystemPayments::needs_more_load() {
   const std::vector<Order>& asked = payer_->asked();
-  if (!calm_from_ || hold_->active() || hold_->is_interrupted()) {
+  if (!calm_from_ || hold_->active()) {
     calm_from_ = loop_.now() + microseconds(kLeastGraceUs);
     orders_until_calm_ = asked.size();
   }
@@ -467,8 +454,8 @@ std::vector<std::string> SystemPayments::waiting(Instant requested_by) const {
 
 Outcomes SystemPayments::outcomes() {
   Outcomes out = outcomes_->look();
-  out.admits_fault = out.admits_fault && faults_allowed_ && !hold_->is_interrupted();
-  out.held = hold_->active() || hold_->is_interrupted();
+  out.admits_fault = out.admits_fault && faults_allowed_;
+  out.held = hold_->active();
   if (!overdrafts_ || !out.violation.empty()) return out;
   for (const auto& [first, second] : overdrafts_->pairs()) {
     if (is_carried_out(first) && is_carried_out(second))

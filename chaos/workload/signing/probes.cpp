@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "chaos/experiment/input_completion.h"
+#include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/workload/signing/signing_plan.h"
@@ -192,6 +194,7 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
   if (!extension.contains("faults")) return;
   const experiment::SystemPlan& system = *written.system;
   const json given = std::exchange(extension.at("faults"), json::array());
+  const std::size_t first_closing = given.size() - experiment::closing_rules(written);
   std::uint64_t added_ms = 0;
   for (std::size_t i = 0; i < given.size(); ++i) {
     json rule = given.at(i);
@@ -212,6 +215,7 @@ void complete_threshold_probes(const experiment::Experiment& written, json& exte
       if (turn.contains("trigger"))
         turn["trigger"]["at_ms"] = rule.at("trigger").at("at_ms").get<std::uint64_t>() + length_ms;
       extension.at("faults").push_back(turn);
+      if (length_ms > 0 && i >= first_closing) experiment::count_closing_rule(extension);
       length_ms += turns * turn.value("hold_ms", hold_ms);
     }
     if (extension.at("faults").back() == given.at(i)) continue;
