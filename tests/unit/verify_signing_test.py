@@ -310,15 +310,15 @@ class Continuity(Judged):
         self.assertIn("nothing was signed without: m2, m3.", self.screen)
         self.is_open(waiting(3700), doubt)
 
-    def test_only_an_exploration_may_show_a_pod_s_failover_in_another_run(self):
+    def test_only_an_exploration_may_show_a_member_s_failover_in_another_run(self):
         crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "containerd://1"}}}
-        run = SigningRun([crash], supervised=True)
-        run.keys = {"sequence": {}}
-        self.passes(run)
-        run.between(3000, 3600, result="error")
-        self.is_open(run, "signing-waited-for-member")
-        run.tags = ["explore:1", "explore-run:2"]
-        self.passes(run)
+        for run in (killed(), SigningRun([crash], supervised=True)):
+            run.keys = {"sequence": {}}
+            self.passes(run)
+            run.between(3000, 3600, result="error")
+            self.is_open(run, "signing-waited-for-member")
+            run.tags = ["explore:1", "explore-run:2"]
+            self.passes(run)
 
     def test_a_signer_that_serves_only_some_requests_does_not_pass(self):
         for result in ("error", "refused"):

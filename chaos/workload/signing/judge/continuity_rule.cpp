@@ -192,8 +192,6 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
   if (quorum.threshold == quorum.parts.size()) return;
   const std::int64_t least_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
   std::set<std::string> while_dead, while_silent, awaited;
-  const bool has_other_runs =
-      history.experiment.sequence && record::is_explored(history.experiment.tags);
   for (const judge::FaultRecord& fault : history.faults) {
     const std::string part = history.part_of(fault.victim);
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
@@ -203,8 +201,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
     const std::int64_t to_us = fault.ready_us.value_or(judge::kForever) - kReadyLagUs;
     const std::int64_t signed_us = history.next_signature_us(from_us).value_or(judge::kForever);
     // A container's end and return may be reported seconds late, so the member may have signed
-    // between them, unless its target has recorded until when it had no process. An exploration
-    // shows failover with a pause, which may be in another of its runs.
+    // between them, unless its target has recorded until when it had no process.
     if (fault.seen.texts.contains("container_id")) {
       const auto down = fault.seen.numbers.find(record::kSeenDownUntilUs);
       if (down != fault.seen.numbers.end() && signed_us < std::min(down->second, to_us))
@@ -213,7 +210,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
         return signing_waited(history, {std::max(one.from, fault.sent_us), std::min(one.to, to_us)},
                               least_us);
       };
-      if (!has_other_runs && std::ranges::any_of(able, waited)) awaited.insert(part);
+      if (std::ranges::any_of(able, waited)) awaited.insert(part);
       continue;
     }
     if (signed_us < to_us) shown.insert(part);
@@ -223,6 +220,8 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
       awaited.insert(part);
   }
   state_failover(judged, while_dead, while_silent);
+  // An exploration has a long absence of each member, which may be in another of its runs.
+  if (history.experiment.sequence && record::is_explored(history.experiment.tags)) return;
   for (const std::string& member : quorum.parts) {
     if (while_dead.contains(member) || while_silent.contains(member)) continue;
     if (awaited.contains(member))
