@@ -10,6 +10,7 @@
 #include "chaos/tap/tap_address.h"
 #include "chaos/tap/tap_sockets.h"
 #include "chaos/targets/system/beside/redirect.h"
+#include "chaos/targets/system/beside/tap_group.h"
 #include "chaos/targets/system/carry/carrier.h"
 #include "chaos/targets/system/carry/connection_watch.h"
 #include "chaos/targets/system/carry/name_book.h"
@@ -113,6 +114,19 @@ NameBook::Entry fresh_entry(NameBook& book, const std::string& host) {
 }
 
 }  // namespace
+
+TEST_CASE("only a container's tap to a name covers its whole port") {
+  const Location container{.name = "container", .taps_by_port = true};
+  CHECK(redirects_by_port({"db", "", "db:5432"}, container));
+  CHECK_FALSE(redirects_by_port({"db", "", "10.0.0.2:5432"}, container));
+  CHECK_FALSE(redirects_by_port({"db", "", "[fd00::2]:5432"}, container));
+  CHECK_FALSE(redirects_by_port({"db", "127.0.0.1:1", "db:5432"}, container));
+  CHECK_FALSE(redirects_by_port({"db", "", "db:5432"}, {"pod"}));
+  experiment::TapPlan sharing{"db", "", "db:5432"};
+  sharing.shares_port = true;
+  CHECK_FALSE(redirects_by_port(sharing, container));
+  CHECK(redirects_by_port(sharing, container, true));
+}
 
 TEST_CASE("a name is asked for in the order of the container's search list and ndots") {
   const ResolverSettings pod = read_resolv_conf(

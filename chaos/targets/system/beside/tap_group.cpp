@@ -7,6 +7,7 @@
 
 #include "chaos/base/request/web_address.h"
 #include "chaos/tap/tap.h"
+#include "chaos/tap/tap_address.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::targets {
@@ -25,6 +26,12 @@ bool same_location(const Location& one, const Location& other) {
 }
 
 }  // namespace
+
+bool redirects_by_port(const experiment::TapPlan& tap, const Location& location,
+                       bool has_stated_servers) {
+  return location.taps_by_port && tap.listen.empty() && tap::has_server_name(tap.to) &&
+         (!tap.shares_port || has_stated_servers);
+}
 
 TapGroup::TapGroup(runtime::EventLoop& loop, experiment::TapPlan plan, Locations locations)
     : loop_(loop),
@@ -130,8 +137,7 @@ void TapGroup::open(Id id, Member& member) {
               {"listen", plan_.listen},
               {"to", plan_.to},
               {"servers", member.servers},
-              {"by_port",
-               member.location.taps_by_port && (!plan_.shares_port || !member.servers.is_null())}},
+              {"by_port", redirects_by_port(plan_, member.location, !member.servers.is_null())}},
              [this, id, alive = std::weak_ptr(alive_)](const Result<json>& outcome) {
                if (!alive.expired() && members_.contains(id)) on_opened(id, outcome);
              });

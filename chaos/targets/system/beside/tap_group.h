@@ -18,6 +18,11 @@
 
 namespace roulette::chaos::targets {
 
+// Whether the tap takes connections by their port, instead of those to the addresses of its `to`.
+// Taps that share a port do so only once the run states their servers, and then take only these.
+[[nodiscard]] bool redirects_by_port(const experiment::TapPlan& tap, const Location& location,
+                                     bool has_stated_servers = false);
+
 class TapGroup final : public tap::TapChannel {
  public:
   using Locations = std::function<std::vector<Location>()>;

@@ -47,8 +47,7 @@ class AgentTap {
     if (!network) return network.error();
     network_ = std::move(network).value();
     if (!stop_) return network_call_error("cannot start a tap");
-    by_port = by_port && place.listen.empty() && tap::has_server_name(place.to);
-    if (by_port) {
+    if (tap::has_server_name(place.to) && by_port) {
       place.named_servers = [] { return std::vector<tap::SocketAddress>(); };  // clients choose
     } else if (tap::has_server_name(place.to)) {
       auto named = NamedServer::open(session_.loop(), pod_uid, place.to, place.listen);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/targets/system/beside/tap_group.h"
 #include "chaos/targets/system/carry/limits.h"
 #include "chaos/targets/system/carry/name_rules.h"
 #include "chaos/targets/system/network/network_side.h"
@@ -30,11 +31,6 @@ bool runs_in_network(const experiment::TapPlan& tap, const PartVictims& parts,
   if (other == parts.members().end()) return false;
   const std::vector<Location> all = other->second.part.locations();
   return std::ranges::count(all, location.pod_uid, &Location::pod_uid) > 0;
-}
-
-// Taps that share a port each take only the addresses of their own server.
-bool takes_whole_port(const experiment::TapPlan& tap, const Location& location) {
-  return tap.listen.empty() && location.taps_by_port && !tap.shares_port;
 }
 
 }  // namespace
@@ -99,7 +95,7 @@ void UntappedWatch::resolve_servers(const Network& network) {
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     const auto server = experiment::split_address(tap.to);
     if (!server || !runs_in_network(tap, parts_, network.part, network.location)) continue;
-    if (takes_whole_port(tap, network.location)) continue;
+    if (redirects_by_port(tap, network.location)) continue;
     if (const std::string address = canonical_ip(server->host); !address.empty()) {
       servers_of_tap_[tap.name].insert(address);
       continue;
@@ -127,7 +123,7 @@ bool UntappedWatch::has_tap_for(const Network& network, const SeenServer& server
     if (!address || address->port != server.port ||
         !runs_in_network(tap, parts_, network.part, network.location))
       return false;
-    if (takes_whole_port(tap, network.location)) return true;
+    if (redirects_by_port(tap, network.location)) return true;
     const auto known = servers_of_tap_.find(tap.name);
     return known != servers_of_tap_.end() &&
            std::ranges::count(known->second, owner(server.address), owner) > 0;
