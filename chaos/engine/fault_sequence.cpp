@@ -92,6 +92,11 @@ void FaultSequence::advance(Instant now) {
     enter(Step::Success);
   if (step_ == Step::Success || step_ == Step::Turn) follow_backlog(outcomes);
   if (step_ == Step::Injection) await_injection(outcomes);
+  // During a long outage the load would pile up more than a correct system can work off in time.
+  if (step_ == Step::Recovery && rule_of(first_).probe.empty()) {
+    const Instant working = std::max(since_, outcomes.newest_success.value_or(since_));
+    workload_.pause_load(now - working > workload_.answer_limit());
+  }
   if (step_ == Step::Recovery) await_recovery();
   if (step_ == Step::Success) await_success(outcomes);
   if (step_ == Step::Turn) await_turn(outcomes);

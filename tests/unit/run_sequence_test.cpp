@@ -451,6 +451,23 @@ TEST_CASE("sequence: a cell waits until the workload has room for it") {
   CHECK(run.killed.size() == 2);
 }
 
+TEST_CASE("sequence: the load rests during a fault for as long as nothing succeeds") {
+  SequenceScene run({kKillPayout});
+  run.succeed();
+  run.wait(seconds(9));
+  CHECK(run.admit());
+  run.wait(seconds(2));
+  CHECK_FALSE(run.admit());
+  const std::size_t sent = run.sent.size();
+  run.wait(seconds(8));
+  CHECK(run.sent.size() > sent);
+  if (GENERATE(false, true))
+    run.recover("payout");
+  else
+    run.succeed();
+  CHECK(run.admit());
+}
+
 TEST_CASE("sequence: closing restarts wait for the hold of the last cell, and share their own") {
   SequenceScene run({kKillPayout, kKillPayout, kKillDb}, ", closing: 2");
   run.succeed();

@@ -120,16 +120,18 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   const Instant sent = loop_.now();
   if (series_ && request.slot) series_->reserve(*request.slot);
   ++requests_in_flight_;
-  if (setup_.tracks_successes) first_sent_.emplace(request.digest, sent);
+  const bool is_retry =
+      setup_.tracks_successes && !first_sent_.emplace(request.digest, sent).second;
   send_fresh(endpoint, operation,
-             [this, endpoint, sent, slot = request.slot, request,
+             [this, endpoint, sent, slot = request.slot, request, is_retry,
               done = std::move(done)](const Result<Answer>& answer) {
                --requests_in_flight_;
                const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
                if (is_signed && slot) digests_.note_signed(*slot);
                if (conflicts_ && slot)
                  conflicts_->note_answer(endpoint, *slot, sent, answer, is_disturbed());
-               recovery_.note_ended(sent, is_signed);
+               // The judge needs first attempts, and a backlog is worked off in retries.
+               if (!is_retry || !is_signed) recovery_.note_ended(sent, is_signed);
                if (is_signed) rounds_.note_signed(endpoint, sent);
                if (is_signed) note_signature(sent);
                if (is_signed) verify(request, *answer);
