@@ -5,4 +5,4 @@ chaos_module(claim.cpp client_proof.cpp client_record.cpp conclusion.cpp fault_p
   schedule_check.cpp sequence_rules.cpp stated_verdict.cpp strength.cpp verdict.cpp verdict_json.cpp
   verdict_summary.cpp wording.cpp wording_own_system.cpp wording_run.cpp
   outages.cpp own_delays.cpp payments/payment_metrics.cpp payments/payment_record.cpp deadlines.cpp
-  stall_doubt.cpp system_claims.cpp)
+  progress.cpp stall_doubt.cpp system_claims.cpp)

@@ -8,8 +8,9 @@ namespace roulette::chaos::judge {
 namespace {
 
 constexpr std::string_view kStallDoubts[] = {
-    "balance-while-stalled", "fault-too-late", "load-fell-behind", "missed-while-stalled",
-    "outage-unclear", "p99-unclear", "probe-stalled", "unpaid-while-stalled"};
+    "balance-while-stalled", "fault-too-late", "load-fell-behind",
+    "missed-while-stalled",  "outage-unclear", "p99-unclear",
+    "perhaps-paid-late",     "probe-stalled",  "unpaid-while-stalled"};
 
 }  // namespace
 

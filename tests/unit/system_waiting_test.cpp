@@ -18,6 +18,7 @@ struct Waiting {
   Instant held_until;
   std::vector<Order> asked{{"a", "", 1}}, accepted = asked;
   std::set<std::string> in_block{"a"};
+  bool disowns = false;
 
   OpenOrders orders() {
     return {
@@ -26,7 +27,8 @@ struct Waiting {
          [this](Instant since) { return std::max(Duration{}, std::min(now, held_until) - since); },
          [this]() -> const std::vector<Order>& { return asked; },
          [this]() -> const std::vector<Order>& { return accepted; },
-         [this](const Order& order) { return in_block.contains(order.id); }}};
+         [this](const Order& order) { return in_block.contains(order.id); },
+         [this](const Order&) { return disowns; }}};
   }
   // Seconds until the run may end, at most `most`.
   int wait(OpenOrders& open, int most = 5000) {
@@ -136,7 +138,7 @@ TEST_CASE("an order that is unpaid after paid_within_s is not waited for like an
   CHECK(waited() == 610);
 }
 
-TEST_CASE("an unpaid order is waited for until stalls no longer explain it") {
+TEST_CASE("while stalls excuse an overdue order, the run sends later ones") {
   Waiting run;
   run.asked.push_back({"b", "", 1});
   run.accepted = run.asked;
@@ -145,12 +147,26 @@ TEST_CASE("an unpaid order is waited for until stalls no longer explain it") {
   Duration stalled = seconds(100);  // while the system started
   OpenOrders open = run.orders();
   open.watch_stalls([&] { return stalled; });
-  const auto [before_s, after_s, waited_s] = GENERATE(
-      table<int, int, int>({{0, 0, 71}, {0, 5, 83}, {3, 5, 86}, {500, 0, 93}, {0, 50, 120}}));
-  stalled = stalled + seconds(before_s);
-  open.recovered();
-  stalled = stalled + seconds(after_s);
-  CHECK(run.wait(open) == waited_s);
+  open.accepted(run.asked.back());
+  const auto [stalled_s, pays, disowns, orders, waited_s] =
+      GENERATE(table<int, bool, bool, int, int>({{0, true, false, 0, 71},
+                                                 {100, true, false, 6, 128},
+                                                 {100, true, true, 1, 63},
+                                                 {100, false, false, 1, 133}}));
+  stalled = stalled + seconds(stalled_s);
+  run.disowns = disowns;
+  int waited = 0;
+  for (OpenOrders::Look look; !(look = open.look()).over; ++waited) {
+    if (look.wants_order) {
+      run.asked.push_back({std::to_string(waited), "", 1});
+      run.accepted = run.asked;
+      open.accepted(run.asked.back());
+      if (pays) run.in_block.insert(run.asked.back().id);
+    }
+    run.now = run.now + seconds(1);
+  }
+  CHECK(std::ssize(run.asked) - 2 == orders);
+  CHECK(waited == waited_s);
 }
 
 TEST_CASE("a run is hopeless when no order is accepted, or none is paid") {

@@ -368,7 +368,7 @@ class Recovery(Accounts):
         run.signing["success_percent"] = 90
         self.fails(run, "success-missed", "endpoint-outcomes")
         run.stalls = [("cpu", 5000, 11000)]
-        self.is_open(run, "success-unclear")
+        self.is_open(run, "missed-while-stalled")
 
     def test_a_few_failures_are_tolerated_only_among_many_attempts(self):
         """After a kill at 8500, 4 first attempts count. After one at 3000, 25 do."""
@@ -743,6 +743,20 @@ class OwnTime(Accounts):
         self.is_open(run, "missed-while-stalled")
         run.stalls = [("loop", 3100, 3110)]
         self.fails(run, "not-back-in-time")
+
+    def test_a_stall_does_not_excuse_a_second_objective_s_time_of_prompt_errors(self):
+        def outage(until_ms, **fields):
+            run = killed()
+            run.between(5000, until_ms, **fields)
+            run.stalls = [("cpu", 1000, 11000)]
+            return run
+        self.fails(outage(7600, result="error"), "signing-outage")
+        self.is_open(outage(6900, result="error"), "outage-unclear")
+        self.is_open(outage(7600, end=7600), "outage-unclear")
+        run = outage(7600, result="error")
+        for request in run.between(5000, 7600)[::2]:  # the others are the turns of a standby
+            request.update(result="silent", end=request["at"] + 500)
+        self.is_open(run, "outage-unclear")
 
     def test_a_stall_excuses_no_reused_nonce(self):
         run = killed()

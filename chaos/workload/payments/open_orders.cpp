@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/judge/deadlines.h"
+#include "chaos/judge/progress.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -19,6 +20,11 @@ constexpr Duration kLeastPaymentWait = seconds(45);
 constexpr std::size_t kRecentOrders = 64;
 // A fault may leave damage, such as a second worker, that only new orders meet. A batch needs two.
 constexpr std::size_t kWatchedAfterFaults = 2;
+// The last step of progress ends when the next order is sent. Some orders may be refused.
+constexpr std::int64_t kLaterPayments = judge::kProgressSteps + 1;
+constexpr std::int64_t kMostLaterOrders = 2 * kLaterPayments;
+constexpr Duration kBeyondJudge = seconds(1);  // whose deadline may be a little later
+constexpr Duration kBeyondStep = milliseconds(50);
 constexpr Duration kOnlyRejections = seconds(10);
 constexpr Duration kOnlyOutage = seconds(45);  // the service may be starting behind a proxy
 
@@ -39,6 +45,11 @@ OpenOrders::OpenOrders(const PayoutPlan& plan, View view)
 void OpenOrders::watch_stalls(std::function<Duration()> stalled) {
   stalled_ = std::move(stalled);
   stalled_at_start_ = stalled_at_recovery_ = stalled_();
+}
+
+void OpenOrders::accepted(const Order& order) {
+  accepted_at_.emplace(order.id, view_.now());
+  if (first_later_) waits_since_ = view_.now();
 }
 
 void OpenOrders::recovered() {
@@ -71,7 +82,8 @@ Duration OpenOrders::watch_after_recovery() const {
 }
 
 Duration OpenOrders::longest_wait() const {
-  return std::max(open_limit(), watch_after_recovery()) + kLateWork;
+  return std::max(open_limit(), watch_after_recovery()) + kLateWork +
+         (paid_within_ ? open_limit() * kMostLaterOrders : Duration{});
 }
 
 bool OpenOrders::heard(const StatusAnswer& answer) {
@@ -144,10 +156,35 @@ void OpenOrders::note_closing(const std::vector<Order>& open) {
     last_closed_ = view_.now();
 }
 
+const Order* OpenOrders::excused_order(const std::vector<Order>& open) const {
+  const auto found = std::ranges::find_if(open, [this](const Order& order) {
+    if (!paid_within_ || !accepted_at_.contains(order.id) || view_.in_block(order)) return false;
+    const Duration overrun = fault_free_since(accepted_at_.at(order.id)) - *paid_within_;
+    return overrun > kBeyondJudge && overrun + kBeyondStalls < excused_by_stalls();
+  });
+  return found == open.end() ? nullptr : &*found;
+}
+
+// One at a time, and as far apart as judge::shows_progress() needs them.
+void OpenOrders::follow_later_orders(const Order& overdue, Look& look) {
+  const std::vector<Order>& asked = view_.asked();
+  if (!first_later_) first_later_ = asked.size();
+  const auto later = std::span(asked).subspan(*first_later_);
+  const std::int64_t needed = view_.is_disowned(overdue) ? 1 : kLaterPayments;
+  look.over = std::ranges::count_if(later, view_.in_block) >= needed;
+  const bool is_owed =
+      !later.empty() && look.open.back().id == later.back().id && !view_.in_block(later.back());
+  look.wants_order =
+      !look.over && !is_owed && view_.now() >= next_later_ && std::ssize(later) < kMostLaterOrders;
+  if (look.wants_order)
+    next_later_ =
+        view_.now() + microseconds(paid_within_->us / judge::kProgressSteps) + kBeyondStep;
+}
+
 OpenOrders::Look OpenOrders::look() {
   const Instant now = view_.now();
-  if (!first_look_) first_look_ = now;
-  Look out{open_now(), false, ""};
+  if (!waits_since_) waits_since_ = now;
+  Look out{open_now(), false, false, ""};
   note_closing(out.open);
   if (last_recovery_ && running_since(*last_recovery_) < watch_after_recovery()) return out;
   if (out.open.empty()) {
@@ -155,13 +192,14 @@ OpenOrders::Look OpenOrders::look() {
     out.over = !watches || running_since(last_closed_.value_or(now)) >= kLateWork;
     return out;
   }
+  if (const Order* excused = excused_order(out.open)) follow_later_orders(*excused, out);
+  if (out.over) return out;
   // An order that is unpaid after its deadline is lost: waiting longer would hide that.
   const bool overdue =
       paid_within_ && !std::all_of(out.open.begin(), out.open.end(), view_.in_block);
   Duration limit = overdue || !anything_paid() ? payment_limit() : open_limit();
-  if (overdue) limit = std::max(limit, *paid_within_ + block_interval_ + excused_by_stalls());
   limit = std::min(limit, open_limit());
-  out.over = running_since(first_look_.value_or(now)) >= limit;
+  out.over = running_since(*waits_since_) >= limit;
   if (out.over) {
     out.gave_up = "orders still open " + whole_seconds(limit) +
                   " after the load: " + std::to_string(out.open.size());

@@ -27,12 +27,15 @@ class OpenOrders {
     std::function<Duration(Instant since)> held_since;
     std::function<const std::vector<Order>&()> asked, accepted;
     std::function<bool(const Order&)> in_block;
+    std::function<bool(const Order&)> is_disowned = [](const Order&) { return false; };
   };
   OpenOrders(const PayoutPlan& plan, View view);
 
-  // See Workload::watch_stalls(). An unpaid order is then waited for until the stalls no longer
-  // explain it, within `wait_for_open_s`.
+  // See Workload::watch_stalls(). While stalls explain an overdue order, look() then wants the
+  // later orders by which the judge can tell a lost order from a late one.
   void watch_stalls(std::function<Duration()> stalled);
+  // Each one gets its time, also after the load.
+  void accepted(const Order& order);
   // A part is back, or a message was lost.
   void recovered();
   // Without a fault, the run may then end as soon as no order is open.
@@ -58,8 +61,9 @@ class OpenOrders {
 
   struct Look {
     std::vector<Order> open;
-    bool over = false;    // the run may end
-    std::string gave_up;  // why it ends with open orders
+    bool over = false;         // the run may end
+    bool wants_order = false;  // the caller sends one new order
+    std::string gave_up;       // why it ends with open orders
   };
   // After the load, again and again.
   [[nodiscard]] Look look();
@@ -74,6 +78,9 @@ class OpenOrders {
   [[nodiscard]] Duration running_since(Instant since) const;
   [[nodiscard]] std::vector<Order> open_now() const;
   void note_closing(const std::vector<Order>& open);
+  // An overdue order that only stalls excuse; null if there is none.
+  [[nodiscard]] const Order* excused_order(const std::vector<Order>& open) const;
+  void follow_later_orders(const Order& overdue, Look& look);
   [[nodiscard]] bool anything_paid();
   [[nodiscard]] Duration open_limit() const;
   [[nodiscard]] Duration payment_limit() const;
@@ -86,7 +93,10 @@ class OpenOrders {
   Duration stalled_at_start_{}, stalled_at_recovery_{};
   Duration wait_for_open_, block_interval_;
   std::map<std::string, PaymentStatus> reported_;
-  std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
+  std::optional<Instant> began_, first_accepted_, waits_since_, last_recovery_, last_closed_;
+  std::map<std::string, Instant> accepted_at_;
+  std::optional<std::size_t> first_later_;  // of View::asked: the first that look() has wanted
+  Instant next_later_;
   std::size_t watched_ = SIZE_MAX;  // of View::asked; `last_closed_` is about these
   bool paid_ = false, watches_late_ = true;
 };

@@ -106,7 +106,8 @@ bool ServicePayer::is_declined(const Order& order) const {
 
 void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered done) {
   service_->ask_status(endpoint, call_for(order),
-                       [this, id = order.id, done = std::move(done)](const Result<Reply>& reply) {
+                       [this, id = order.id, was_accepted = is_accepted(order),
+                        done = std::move(done)](const Result<Reply>& reply) {
                          if (!reply) return done(reply.error());
                          Answer answer = answer_of(*reply);
                          std::optional<PaymentStatus> reported;
@@ -115,8 +116,10 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                            answer.state = payment_status_name(*reported);
                            answer.problem.clear();
                            forgotten_.erase(id);
-                         } else if (paid_.contains(id) && is_not_found(*reply)) {
-                           forgotten_.insert(id);
+                           if (unknown_.erase(id) > 0) status_lags_ = true;
+                         } else if (is_not_found(*reply)) {
+                           if (paid_.contains(id)) forgotten_.insert(id);
+                           if (was_accepted) unknown_.insert(id);
                          }
                          const PaymentStatus status = reported.value_or(PaymentStatus::Open);
                          if (status == PaymentStatus::Paid) {

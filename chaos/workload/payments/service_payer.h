@@ -57,6 +57,11 @@ class ServicePayer final : public Client {
   // The ids that a status has reported as paid, and that have had HTTP 404 or 410 since their last
   // state.
   [[nodiscard]] const std::set<std::string>& forgotten() const { return forgotten_; }
+  // It was accepted, and has had HTTP 404 or 410 since its last state. That means nothing, and this
+  // is false, once a status has found an order that it did not know before.
+  [[nodiscard]] bool is_disowned(const Order& order) const {
+    return !status_lags_ && unknown_.contains(order.id);
+  }
   // Asks for the state of these payments, a few at a time, and at each status URL until one
   // reports it. `reported` gets each state, and `done` the end.
   void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> reported,
@@ -90,6 +95,8 @@ class ServicePayer final : public Client {
   std::set<std::string> failed_, paid_, forgotten_;  // by a status
   std::map<std::string, std::string> no_state_;      // id -> why
   std::size_t status_endpoint_ = 0;                  // the last one that reported a state
+  std::set<std::string> unknown_;                    // see is_disowned()
+  bool status_lags_ = false;
   NotSent not_sent_{loop_};
 };
 

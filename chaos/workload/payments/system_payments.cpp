@@ -52,6 +52,7 @@ constexpr Duration kTransactionLimit = milliseconds(1500);
 // After the last hold of a sequence: so many orders, or as many as are sent in this time.
 constexpr std::size_t kOrdersAfterSequence = 8;
 constexpr Duration kLoadAfterSequence = seconds(20);
+constexpr std::uint64_t kFirstLaterOrder = std::uint64_t{1} << 42;  // apart from other numbers
 constexpr std::uint32_t kOrdersOfProbe = 4;  // for each victim, in the hold of an earlier fault
 
 class SystemPayments final : public Workload,
@@ -170,6 +171,7 @@ class SystemPayments final : public Workload,
   void look_for_payment();
   std::vector<Order> orders_to_follow() const;
   void follow_recent_orders();
+  void send_later_order();
   bool ask_open(const std::vector<Order>& open);
   void report_declined(const std::vector<Order>& orders);
   NodeFacts node_facts(const RecordedChain& chain, const targets::Say& say);
@@ -196,6 +198,7 @@ class SystemPayments final : public Workload,
   std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
   std::optional<Customers> customers_;     // these two if the file has `customers`
   std::optional<Overdrafts> overdrafts_;
+  ExtraOperations* extra_ = nullptr;
   DriverNode* driver_ = nullptr;     // the node of `chain_`, if a driver reads it
   std::set<std::string> delivered_;  // transactions that the service has heard of
   BroadcastLog broadcasts_;
@@ -274,6 +277,7 @@ Status SystemPayments::start(const targets::Say& say) {
   payer_->on_new_order([this](const Order& order) { note_new_order(order); });
   payer_->on_accepted([this](const Order& order, const std::string& id) {
     system_.sessions().note_marks(order.id, {id});
+    orders_->accepted(order);
   });
   watch_orders();
   const auto until_fault = [this](const record::TapMessage& request) {
@@ -310,6 +314,7 @@ Status SystemPayments::open_customers() {
 
 Status SystemPayments::first_operation(ExtraOperations& extra, const targets::Say& /*say*/,
                                        const std::function<bool()>& /*cancelled*/) {
+  extra_ = &extra;
   if (!customers_) return {};
   overdrafts_.emplace(
       Overdrafts::View{plan_.payment.customers->fee, *customers_, *generator_, *payer_, extra,
@@ -386,7 +391,8 @@ void SystemPayments::watch_orders() {
                               [this](Instant since) { return hold_->held_since(since); },
                               [this]() -> const std::vector<Order>& { return payer_->asked(); },
                               [this]() -> const std::vector<Order>& { return payer_->accepted(); },
-                              [this](const Order& order) { return is_in_block(order); }});
+                              [this](const Order& order) { return is_in_block(order); },
+                              [this](const Order& order) { return payer_->is_disowned(order); }});
   const auto state_of = [this](const Order& order) {
     return OrderOutcomes::State{
         payer_->first_requested(order), payer_->is_accepted(order),     is_in_block(order),
@@ -593,6 +599,7 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
   recent_.cancel();
   load_ended_ = true;
   const OpenOrders::Look look = orders_->look();
+  if (look.wants_order) send_later_order();
   has_settled_ = !customers_ || customers_->has_settled(look.over || look.open.empty());
   if (!look.gave_up.empty() && has_settled_) {
     const std::string why = payer_->why_no_state(look.open.front().id);
@@ -606,6 +613,15 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
       (((look.over && has_settled_) || payer_->service().broken()) && !hold_->active()) ||
       !chain_->failure().empty();
   loop_.post([over, done = std::move(done)] { done(over); });
+}
+
+void SystemPayments::send_later_order() {
+  if (lacks_addresses() || !has_funds()) return;
+  const std::size_t asked = payer_->asked().size();
+  experiment::Prng prng(seed_ + kFirstLaterOrder + asked);
+  extra_->send_once(asked % payer_->endpoints().size(),
+                    {"", generator().next(kFirstLaterOrder + asked, prng)},
+                    [](const Result<Answer>& /*answer*/) {});
 }
 
 // False where it is too early for the next round.
@@ -677,6 +693,9 @@ Status SystemPayments::export_records(const targets::Say& say) {
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
   NodeFacts facts = node_facts(*chain, say);
   facts.forgotten = payer_->forgotten();
+  for (const Order& order : payer_->accepted()) {
+    if (payer_->is_disowned(order) && !is_in_block(order)) facts.forgotten.insert(order.id);
+  }
   facts.replies = chain_->replies();
   const Status left = series_ ? leave_series(*chain, facts) : Status{};
   return targets::both(left, recorder_->close(*chain, facts, end_us));

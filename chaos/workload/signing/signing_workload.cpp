@@ -84,6 +84,15 @@ Duration SigningWorkload::answer_limit() const {
   return milliseconds(std::max(objectives.outage_ms, objectives.p99_ms.value_or(0))) + seconds(2);
 }
 
+void SigningWorkload::watch_stalls(const std::function<Duration()>& stalled) {
+  stalled_ = [stalled, before = stalled()] { return stalled() - before; };
+}
+
+// After stalls, the judge needs to see an outage for a second `outage_ms`: see judge/progress.h.
+Duration SigningWorkload::success_limit() const {
+  return answer_limit() + std::min(stalled_(), answer_limit());
+}
+
 Duration SigningWorkload::longest_retry() const {
   return std::max(kHeartbeat, pace_.usual_time());
 }

@@ -55,6 +55,8 @@ class SigningWorkload : public Workload, private Client {
   Client& client() override { return *this; }
   Lifetime lifetime() const override { return Lifetime::Immediate; }
   Duration answer_limit() const override;
+  void watch_stalls(const std::function<Duration()>& stalled) override;
+  Duration success_limit() const override;
   std::uint64_t seed() const override { return setup_.seed; }
   Duration longest_retry() const override;
   bool admit() override {
@@ -150,6 +152,7 @@ class SigningWorkload : public Workload, private Client {
   Instant last_change_{}, last_signature_{};
   std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;
   runtime::Timer tick_{loop_, [this] { tick(); }};
+  std::function<Duration()> stalled_ = [] { return Duration{}; };  // since the load began
 };
 
 }  // namespace roulette::chaos::workload::signing

@@ -64,6 +64,16 @@ constexpr judge::Wording kDuplicateWording[] = {
 
 // ---- no-lost-withdrawal ----
 
+// `status` no longer knows the order, although it knows a later one that was paid.
+bool is_disowned(const PaymentFacts& facts, const OrderFacts& order) {
+  const std::optional<NodeFacts>& node = facts.payments.node;
+  return node && node->forgotten.contains(order.order->id) &&
+         std::ranges::any_of(facts.orders, [&order](const OrderFacts& other) {
+           return other.first_sent_us > order.owed_since_us() && other.last_status &&
+                  !other.payments.empty();
+         });
+}
+
 // Whether the order is still owed after its deadline. `doubts` gets why that is undecided.
 bool is_overdue(const PaymentFacts& facts, const OrderFacts& order, std::vector<Finding>& doubts) {
   const std::optional<std::int64_t> owed_us = order.owed_since_us();
@@ -79,7 +89,7 @@ bool is_overdue(const PaymentFacts& facts, const OrderFacts& order, std::vector<
     doubts.push_back({"unpaid-before-deadline", {{"order", id}, {"left_ms", -overrun_us / 1000}}});
   else if (!facts.has_worked && order.other_assets.empty())
     doubts.push_back({"does-not-work-yet", {{"count", 1}}});
-  else if (facts.payments.deadlines.is_in_doubt({owed, overrun_us}))
+  else if (facts.clock.is_excused(owed, *allowed_us) && !is_disowned(facts, order))
     doubts.push_back({"unpaid-while-stalled", {{"count", 1}, {"order", id}}});
   else
     return true;
@@ -178,8 +188,9 @@ constexpr judge::Wording kAnswerWording[] = {
      "Complete `accepted` and `refused`, and add `status` if the file has none. If the service "
      "never stored the order, make the request repeatable."},
     {"paid-orders-forgotten",
-     "`status` no longer knew {count#order} that it had reported as paid, such as {order}",
-     "Store an order's state before you report it as paid, and keep it for as long as a client may "
+     "`status` no longer knew {count#order} that it had accepted or reported as paid, such as "
+     "{order}",
+     "Store an order's state before you report it, and keep it for as long as a client may "
      "retry."},
 };
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/judge/latency.h"
+#include "chaos/judge/progress.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -28,6 +29,21 @@ std::vector<judge::Interval> unpaid_rows(const std::vector<judge::Interval>& unp
   std::vector<judge::Interval> out;
   out.reserve(rows.size());
   for (const auto& [next_us, row] : rows) out.push_back(row);
+  return out;
+}
+
+std::vector<judge::Interval> paid_orders(const Payments& payments) {
+  if (!payments.node) return {};
+  std::map<std::string, std::int64_t> sent_us;
+  for (const Attempt& attempt : payments.attempts) {
+    std::int64_t& first_us = sent_us.emplace(attempt.order, attempt.sent_us).first->second;
+    first_us = std::min(first_us, attempt.sent_us);
+  }
+  std::vector<judge::Interval> out;
+  for (const auto& [id, arrival] : payments.node->arrivals) {
+    if (sent_us.contains(id)) out.push_back({sent_us.at(id), arrival.seen_us});
+  }
+  std::ranges::sort(out, {}, &judge::Interval::from);
   return out;
 }
 
@@ -122,7 +138,8 @@ std::int64_t PaymentOutages::longest_us(const judge::Interval& absence, Holds ho
   return out;
 }
 
-PaymentClock::PaymentClock(const Payments& payments) : payments_(payments) {
+PaymentClock::PaymentClock(const Payments& payments)
+    : payments_(payments), paid_(paid_orders(payments)) {
   std::int64_t from_us = 0;
   for (const judge::Interval& outage : outages_of(payments)) {
     if (outage.from > from_us) fault_free_.push_back({from_us, outage.from});
@@ -159,6 +176,11 @@ std::int64_t PaymentClock::deadline_us(judge::Interval time, std::int64_t allowe
   return time.to;
 }
 
+bool PaymentClock::is_excused(const judge::Interval& owed, std::int64_t allowed_us) const {
+  return payments_.deadlines.is_in_doubt({owed, counted_us(owed) - allowed_us}) &&
+         !judge::shows_progress(paid_, {deadline_us(owed, allowed_us), owed.to}, allowed_us);
+}
+
 PaymentClock::Wait PaymentClock::wait(const judge::Interval& owed, std::int64_t allowed_us) const {
   Wait out;
   for (const judge::Interval& stretch : judge::ending_from(fault_free_, owed.from)) {
@@ -166,8 +188,7 @@ PaymentClock::Wait PaymentClock::wait(const judge::Interval& owed, std::int64_t 
     if (time.from > time.to) break;
     const std::int64_t waited_us = counted_us(time);
     out.longest_us = std::max(out.longest_us, waited_us);
-    if (waited_us > allowed_us && !payments_.deadlines.is_in_doubt({time, waited_us - allowed_us}))
-      out.overdue = true;
+    if (waited_us > allowed_us && !is_excused(time, allowed_us)) out.overdue = true;
   }
   return out;
 }

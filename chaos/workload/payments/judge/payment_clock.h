@@ -55,6 +55,10 @@ class PaymentClock {
   // When so much of that time was counted. Its end, if it is too short.
   [[nodiscard]] std::int64_t deadline_us(judge::Interval time, std::int64_t allowed_us) const;
 
+  // Whether a stall can explain that an order stayed unpaid for all of that time without a fault.
+  // It cannot if the service went on paying later orders (chaos/judge/progress.h).
+  [[nodiscard]] bool is_excused(const judge::Interval& owed, std::int64_t allowed_us) const;
+
   struct Wait {
     std::int64_t longest_us = 0;  // between two faults, as counted_us() has it
     bool overdue = false;         // by more than stalls can explain
@@ -65,6 +69,7 @@ class PaymentClock {
  private:
   const Payments& payments_;
   std::vector<judge::Interval> fault_free_;  // in order
+  std::vector<judge::Interval> paid_;  // in order: from an order's first request to its payment
 };
 
 }  // namespace roulette::chaos::workload::payments

@@ -102,7 +102,8 @@ struct TransactionLine {
   }
 };
 
-// An order that `status` had reported as paid, and in the end did not know.
+// An order that `status` did not know in the end, and that was reported as paid, or accepted and
+// not paid.
 struct ForgottenLine {
   static constexpr std::string_view kKind = "forgotten";
   std::string_view key = {};

@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/progress.h"
 #include "chaos/judge/time_search.h"
 #include "chaos/record/exploration_tags.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
@@ -316,6 +318,25 @@ void check_served(const SigningJudgement& judged, const std::vector<judge::Inter
          {{"count", load.failed + heartbeats.failed}, {"of", load.all + heartbeats.all}}});
 }
 
+// Whether the signer went on answering every request promptly, with an error. One slow request
+// undoes that: a standby also answers promptly while the active member is starved.
+bool kept_failing(const SigningJudgement& judged, const judge::Interval& overrun) {
+  const SigningHistory& history = judged.history;
+  const std::int64_t limit_us = history.outage_limit_us();
+  std::vector<judge::Interval> errors;
+  for (const SignRequest& request : history.sent_in(overrun)) {
+    if (!reached_signer(judged, request, overrun.to)) continue;
+    const bool is_prompt =
+        request.answered_us - request.invoked_us <= limit_us / judge::kProgressSteps;
+    if (request.answered && is_prompt && !request.valid && !request.load_percent)
+      errors.push_back({request.invoked_us, request.answered_us});
+    else if (judge::shows_progress(std::exchange(errors, {}), {overrun.from, request.invoked_us},
+                                   limit_us))
+      return true;
+  }
+  return judge::shows_progress(errors, overrun, limit_us);
+}
+
 // An outage that the objective does not count is still reported.
 void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
   const judge::Interval* longest = nullptr;
@@ -354,6 +375,8 @@ std::optional<judge::Finding> outage_doubt(const SigningJudgement& judged,
   }
   const std::int64_t stalled_us = judged.tool_time.doubtful_us(time);
   if (std::min(time.to - time.from - own_us, length_us - stalled_us) > history.outage_limit_us())
+    return std::nullopt;
+  if (kept_failing(judged, {time.to - (length_us - history.outage_limit_us()), time.to}))
     return std::nullopt;
   return judge::Finding("outage-unclear", {{"outage_ms", length_us / 1000},
                                            {"late_ms", std::max(own_us, stalled_us) / 1000}});

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/judge/deadlines.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/success_rate.h"
 #include "chaos/workload/signing/judge/first_attempts.h"
@@ -186,11 +187,14 @@ class RecoveryCheck {
       endpoints_[request.coordinator.str()].after.add(!request.valid);
       if (went_to_standby(request, quiet.time)) continue;
       promised_.add(!request.valid);
+      const bool failed_unstalled =
+          !request.valid &&
+          judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0;
+      unstalled_.add(failed_unstalled);
       if (!may_be_standby(request) && !was_standby_then(request, quiet.time))
         recovery.add(!request.valid);
       if (request.invoked_us - quiet.time.from <= limit_us_ || may_be_standby(request)) continue;
-      settled_.add(!request.valid &&
-                   judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
+      settled_.add(failed_unstalled);
     }
   }
 
@@ -253,6 +257,8 @@ class RecoveryCheck {
     if (counted.reaches(percent)) return compare_each_with_objective(percent);
     judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
                           {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
+    if (!is_missed && unstalled_.reaches(percent))
+      return doubt_recovery(judged_, judge::missed_while_stalled(missed));
     if (had_fault) missed = with_outcomes(std::move(missed));
     if (!is_missed || !counted.misses_beyond_chance(percent))
       return doubt_recovery(judged_, judge::Finding("success-unclear").because(missed));
@@ -283,8 +289,9 @@ class RecoveryCheck {
   Attempts before_, watched_;
   Attempts retries_before_, retries_;
   Attempts in_order_before_, in_order_;  // here, `failed` are those that count as overtaken
-  Attempts promised_;  // what `success_percent` applies to: `watched_` without the standbys
-  Attempts settled_;   // later than `outage_ms`; a failure during a stall counts as a success
+  Attempts promised_;   // what `success_percent` applies to: `watched_` without the standbys
+  Attempts unstalled_;  // the same, but a failure during a stall counts as a success
+  Attempts settled_;    // those of them that are later than `outage_ms`
   std::vector<Attempts> recoveries_;  // after each one, also without the standbys
 };
 
