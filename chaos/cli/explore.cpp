@@ -27,9 +27,10 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
       .by_default("seed in the file");
   c.text("--var NAME=VALUE", o.variables, "Override a variable of the file's configuration")
       .one_value_each();
-  c.number("--copies N", o.copies, "Explore this many private copies of the system at once", 1,
+  c.number("--copies N", o.copies,
+           "Explore at most this many private copies at once; 0: the system itself", 0,
            engine::kMostSystemCopies)
-      .by_default("the system itself");
+      .by_default("as many as the machine has room for");
   c.toggle("--dry-run", o.dry_run, "Check the setup for every kind of fault; inject none");
   c.toggle("--observe", o.observe, "Draw the sequence diagram and plan the cells; inject no fault");
   c.toggle("--keep-going", o.keep_going, "Continue after a finding");

@@ -22,6 +22,15 @@ namespace {
 using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";
+constexpr std::uint32_t kUsualTimerMs = 60'000;  // few leases and series of retries last longer
+constexpr std::uint32_t kBeyondTimerMs = 5000;
+
+constexpr std::array kRetiredKeys{
+    std::pair{"copy", "remove it: each copy now has its own view of all files"},
+    std::pair{"untested_repairs",
+              "remove it: a pass no longer depends on the kills at the system calls of a recovery"},
+    std::pair{"takeover_pause_ms",
+              "remove it. If your failover takes more than a minute, set `absence_ms` above that"}};
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
@@ -57,8 +66,6 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   const ExploreTerms terms = system.workload->explore_terms(experiment);
   for (const PartPlan& part : system.parts) out.parts.push_back(part.name);
   if (auto defect = names_defect(object, "parts", out.parts)) return defect;
-  if (auto defect = names_defect(object, "untested_repairs", out.parts)) return defect;
-  read_key(object, "untested_repairs", out.untested_repairs);
   for (const PartPlan& part : system.parts) {
     if (terms.spares_witness && system.workload->is_witness(part)) std::erase(out.parts, part.name);
   }
@@ -88,13 +95,14 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   read_key(object, "procedure_taps", out.procedure_taps);
   if (auto defect = names_defect(object, "standby_taps", taps)) return defect;
   read_key(object, "standby_taps", out.standby_taps);
-  read_key(object, "copy", out.copied);
-  out.copied.insert(out.copied.end(), terms.copied_folders.begin(), terms.copied_folders.end());
   for (const PartPlan& part : system.parts) {
     if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
   }
   out.pause_ms = object.value("pause_ms", terms.pause_ms);
-  read_key(object, "takeover_pause_ms", out.takeover_pause_ms);
+  const std::uint32_t usual_ms = std::min(
+      std::max({kUsualTimerMs, terms.most_down_ms, out.pause_ms}) + kBeyondTimerMs, kLongestWaitMs);
+  out.absence_ms = object.value("absence_ms", usual_ms);
+  out.has_short_absences = out.absence_ms < usual_ms;
   return unpausable_part_defect(out, system);
 }
 
@@ -122,10 +130,6 @@ bool ExploreScope::allows(const std::string& kind) const {
   return lists(kinds, kind);
 }
 
-std::uint32_t ExploreScope::takeover_pause_within(std::uint32_t most_ms) const {
-  return std::min(most_ms, takeover_pause_ms > 0 ? takeover_pause_ms : kLongestWaitMs);
-}
-
 Result<ExploreScope> explore_scope(const Experiment& experiment) {
   if (!experiment.system)
     return error_at(experiment.path, 1,
@@ -143,13 +147,14 @@ Result<ExploreScope> explore_scope(const Experiment& experiment) {
                   "explore" + defect->pointer + ": " + defect->what);
 }
 
-ExploreScope with_unapproved(ExploreScope scope, const Names& kinds) {
-  for (std::string& kind : std::exchange(scope.unapproved, {}))
-    scope.kinds.push_back(std::move(kind));
-  for (const std::string& kind : kinds) {
-    if (std::erase(scope.kinds, kind) > 0) scope.unapproved.push_back(kind);
+Status refuse_retired_explore_keys(const Experiment& experiment) {
+  for (const auto& [key, remedy] : kRetiredKeys) {
+    const auto line = experiment.lines.find(kExplore + ("/" + std::string(key)));
+    if (line != experiment.lines.end())
+      return error_at(experiment.path, line->second,
+                      "`explore." + std::string(key) + "` is no longer used: " + remedy);
   }
-  return scope;
+  return {};
 }
 
 void drop_unexplored_keys(const Experiment& explored, json& system) {

@@ -22,22 +22,17 @@ struct ExploreScope {
   std::vector<std::string> kinds;                // names of explore_kinds()
   std::vector<std::string> skipped;              // kinds that the file leaves out
   std::uint32_t pause_ms = 0;                    // of a fault that must outlast a lease
-  std::uint32_t most_pause_ms = kLongestWaitMs;  // if the system turns out to have a longer lease
+  std::uint32_t absence_ms = 0;                  // of one that must outlast every timer
   std::vector<std::string> requested = {};       // kinds under `also`
   std::vector<std::string> unrequested = {};     // kinds that only `also` would add
-  std::vector<std::string> unapproved = {};      // kinds that only the approval leaves out
   std::vector<std::string> spared_parts = {};    // that may not be hit
-  std::vector<std::string> copied = {};    // folders, of which each copy of the system has its own
-  std::vector<std::string> untapped = {};  // connections that need no tap: "worker:443"
-  std::vector<std::string> procedure_taps = {};    // whose servers no operation uses
-  std::vector<std::string> standby_taps = {};      // that operations use only after a failover
-  std::vector<std::string> untested_repairs = {};  // parts whose starts may leave changes unmet
-  std::uint32_t takeover_pause_ms = 0;  // of a pause that must outlast a failover; 0: the default
+  std::vector<std::string> untapped = {};        // connections that need no tap: "worker:443"
+  std::vector<std::string> procedure_taps = {};  // whose servers no operation uses
+  std::vector<std::string> standby_taps = {};    // that operations use only after a failover
+  bool has_short_absences = false;               // `absence_ms` is below its default
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;
-  // The length of a pause that must outlast a failover, where more than `most_ms` is of no use.
-  [[nodiscard]] std::uint32_t takeover_pause_within(std::uint32_t most_ms) const;
 };
 
 // The registry's kinds with the use that a workload has for them, then the workload's own.
@@ -46,9 +41,9 @@ struct ExploreScope {
 // Usage, with the line, if the file cannot be explored.
 [[nodiscard]] Result<ExploreScope> explore_scope(const Experiment& experiment);
 
-// The scope in which exactly these of the file's kinds are left out for lack of an approval.
-[[nodiscard]] ExploreScope with_unapproved(ExploreScope scope,
-                                           const std::vector<std::string>& kinds);
+// Usage, with the line and the upgrade step, for a key of `explore` that only stored files may
+// have.
+[[nodiscard]] Status refuse_retired_explore_keys(const Experiment& experiment);
 
 // Removes ExploreTerms::dropped_keys from `system` of the file.
 void drop_unexplored_keys(const Experiment& explored, json& system);

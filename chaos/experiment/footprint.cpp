@@ -79,9 +79,8 @@ std::uint32_t allowed_ms(const ScopeKind& kind, const ExploreTerms& terms,
   if (kind.longest_ms > 0) return kind.longest_ms;
   const fault::FaultKind* fault = fault::find_fault(kind.name);  // null for a recovery or a probe
   const bool takes_down = fault == nullptr || fault->applies_to(fault::FaultTarget::Part);
-  const bool pauses = fault != nullptr && fault->effect == fault::FaultEffect::Pauses;
-  return std::max(
-      {scope.pause_ms, takes_down ? terms.most_down_ms : 0, pauses ? scope.takeover_pause_ms : 0});
+  if (!takes_down) return scope.pause_ms;
+  return std::max({scope.pause_ms, terms.most_down_ms, scope.absence_ms});
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ void SourcedCells::add(CellPlan more, CellPlan& out) const {
   const auto gaps =
       std::ranges::stable_partition(more.cells, [](const Cell& one) { return !one.rules.empty(); });
   if (gaps.begin() != more.cells.begin()) {
+    for (Cell& cell : more.cells) cell.extends_plan = !cell.rules.empty() && is_observed(cell);
     std::ranges::move(checked_cells(explored_, context_.workload, context_.observation,
                                     {more.cells.begin(), gaps.begin()}),
                       std::back_inserter(out.cells));

@@ -9,7 +9,7 @@
 
 namespace roulette::chaos::explore {
 
-// An observed cell with this danger is tried before all others. With less, it comes after them.
+// An observed cell with this danger is tried before all others.
 inline constexpr std::uint32_t kBeforeAll = 2 * kAtEffect;
 
 // An entry of the registry. The caller passes the cells through checked_cells().

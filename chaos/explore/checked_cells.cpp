@@ -72,7 +72,11 @@ Status describe(const experiment::Experiment& explored, const WorkloadCells& wor
                                    ? "Inject " + derived->faults[one.rule].fault.text()
                                    : experiment::fault_action(one);
     std::string& sentence = owners.at(one.rule)->sentence;
-    sentence += (sentence.empty() ? "" : ". ") + sentence_of(workload, observation, rule, action);
+    const std::string own = sentence_of(workload, observation, rule, action);
+    if (const CellRules& all = owners.at(one.rule)->rules; is_wear(all))
+      sentence = own + ", " + std::to_string(all.size()) + " times without a restart";
+    else
+      sentence += (sentence.empty() ? "" : ". ") + own;
   }
   return {};
 }

@@ -5,18 +5,18 @@
 #include <string_view>
 #include <vector>
 
+#include "chaos/judge/stall_doubt.h"
+
 namespace roulette::chaos::explore {
 namespace {
 
 // These say that a run tested too little, and nothing about what the system did. A run that proves
 // the same faults and passes makes up for them.
 constexpr std::string_view kHarmlessDoubts[] = {
-    "fault-did-not-happen",   "fault-not-fired",      "fault-not-proven",
-    "floor-completed",        "floor-faults",         "floor-points",
-    "hit-other-instance",     "interrupted",          "no-fault-injected",
-    "no-fault-tested",        "point-never-occurred", "point-too-rare",
-    "required-not-exercised", "sender-unknown",       "missed-while-stalled",
-    "builds-not-mixed",       "survey-only"};
+    "fault-did-not-happen",   "fault-not-fired", "fault-not-proven",     "floor-completed",
+    "floor-faults",           "floor-points",    "hit-other-instance",   "interrupted",
+    "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
+    "required-not-exercised", "sender-unknown",  "builds-not-mixed",     "survey-only"};
 
 // A stop causes these even in a correct system: something had no time to happen. That does not
 // excuse what was already overdue.
@@ -41,6 +41,7 @@ bool is_unfinished(const WorkloadCells& workload, const judge::Finding& doubt) {
 const judge::Finding* first_lasting(const WorkloadCells& workload,
                                     const std::vector<judge::Finding>& doubts, bool stopped) {
   for (const judge::Finding& doubt : doubts) {
+    if (judge::is_stall_doubt(doubt)) continue;
     if (is_summary(workload, doubt)) {
       if (const judge::Finding* cause = first_lasting(workload, doubt.causes, stopped))
         return cause;
@@ -53,12 +54,33 @@ const judge::Finding* first_lasting(const WorkloadCells& workload,
   return nullptr;
 }
 
+// The reasons leave out some doubts where there is another one, so the claims are asked too.
+std::vector<judge::Finding> all_doubts(const judge::Verdict& verdict) {
+  std::vector<judge::Finding> out = verdict.findings.inconclusive;
+  for (const judge::Claim& claim : verdict.claims)
+    out.insert(out.end(), claim.doubts.begin(), claim.doubts.end());
+  return out;
+}
+
 }  // namespace
+
+bool is_sound(const judge::Verdict& verdict) {
+  const auto is_about_one_fault = [](const judge::Finding& doubt) {
+    return doubt.code == "fault-not-proven" || doubt.code == "fault-not-fired" ||
+           doubt.code == "point-never-occurred";
+  };
+  return verdict.today() == judge::VerdictKind::Pass ||
+         (verdict.today() == judge::VerdictKind::Inconclusive &&
+          std::ranges::all_of(all_doubts(verdict), is_about_one_fault));
+}
+
+bool has_stalled(const judge::Verdict& verdict) {
+  return std::ranges::any_of(all_doubts(verdict), judge::is_stall_doubt);
+}
 
 const judge::Finding* lasting_doubt(const WorkloadCells& workload, const judge::Verdict& verdict) {
   const bool stopped = interruption_of(verdict).has_value();
   const judge::Finding* doubt = first_lasting(workload, verdict.findings.inconclusive, stopped);
-  // The reasons leave out some doubts where there is another one, which may be harmless.
   for (const judge::Claim& claim : verdict.claims) {
     if (doubt == nullptr) doubt = first_lasting(workload, claim.doubts, stopped);
   }

@@ -1,4 +1,4 @@
-// Which doubts about one run stay when later runs of the exploration pass.
+// What the doubts about one run mean for its cells, and for the exploration.
 //
 // Invariant: a doubt is harmless only if its code is listed as such, here or by the workload.
 // `verify` asks too, so a code that a stored exploration may have must stay on its list.
@@ -12,8 +12,14 @@
 
 namespace roulette::chaos::explore {
 
-// The first doubt that another run cannot take away, such as a stall. Null if there is none.
-// In a run that was stopped, the doubts that the stop itself can cause do not count.
+// Whether its proven cells count: it has passed, or its only doubts are about faults that are not
+// proven.
+[[nodiscard]] bool is_sound(const judge::Verdict& verdict);
+// Whether a doubt exists only because the machine stalled.
+[[nodiscard]] bool has_stalled(const judge::Verdict& verdict);
+
+// The first doubt that another run cannot take away, such as an unpaid order. Null if there is
+// none. In a run that was stopped, the doubts that the stop itself can cause do not count.
 [[nodiscard]] const judge::Finding* lasting_doubt(const WorkloadCells& workload,
                                                   const judge::Verdict& verdict);
 

@@ -55,7 +55,9 @@ enum class Site : std::uint8_t {
   Answer,       // an answer at a tap
   Wait,         // the sender of an operation's call, when its result is due
   SlowCall,     // an operation's request, or the answer to an irreversible one
+  Round,        // a member of the quorum, at each message that it sends or gets
   // ---- for each part
+  Absence,       // any part, at its most dangerous step, for longer than every timer
   Dependency,    // a part that is not under test, at any time
   AnyTime,       // any other part, at any time
   Bystander,     // a part that is at neither end of the last effect, at that effect
@@ -68,6 +70,7 @@ enum class Site : std::uint8_t {
   Member,    // each member of the quorum, at the first effect
   Workload,  // no target and no place
   Client,
+  Wear,  // an answer whose loss costs little time
   // ---- the network
   EffectAnswer,   // a tap, when the answer to an irreversible call is due
   EffectRequest,  // a tap, at the irreversible call that carries an operation out
@@ -92,6 +95,7 @@ struct Situation {
   std::uint32_t length_ms = 0;            // how long the victim should be down, or cut off
   std::vector<std::string> cut_off = {};  // the parts that have to connect again, where known
   const Cell* first = nullptr;            // at Site::Recovery, and at a provoked call
+  bool is_absence = false;                // `length_ms` outlasts every timer
 };
 
 struct PlanContext {
@@ -99,6 +103,8 @@ struct PlanContext {
   const WorkloadCells& workload;
   const Topology& topology;
   const Observation& observation;
+
+  [[nodiscard]] bool is_member(const std::string& part) const;  // of the quorum
 };
 
 struct CellDraft {
@@ -107,13 +113,12 @@ struct CellDraft {
   std::uint32_t extra_cost_ms = 0;  // beyond the durations in its rules
 };
 
-// What the search needs to know of a kind, to arrange a run and to shrink a finding.
+// What the schedule needs to know of a kind, to arrange a run.
 enum class KindRole : std::uint8_t {
   Other,
   Crash,      // ends a part at once, and does nothing else; a second fault may follow it
   Stop,       // ends a part in another way
   Disk,       // changes a part's data, so it must be the first cell of its run
-  Hold,       // only keeps operations from completing: see WorkloadCells::hold
   LateRetry,  // repeats operations from around every earlier fault, once they are `for_ms` old
 };
 

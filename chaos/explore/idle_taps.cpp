@@ -7,7 +7,6 @@
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/cell_source.h"
-#include "chaos/explore/search.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -17,8 +16,7 @@ bool begins_with_procedure(const Cell& cell) {
 }
 
 bool has_yet_to_observe(const Cell& cell) {
-  return begins_with_procedure(cell) && is_observed(cell) &&
-         cell.result.status != record::CellStatus::Exercised;
+  return begins_with_procedure(cell) && cell.extends_plan && !cell.has_held();
 }
 
 bool has_fault_at_tap(const Cell& cell, const std::string& tap) {
@@ -32,7 +30,7 @@ std::string why_idle(const ExploredTap& tap, bool has_procedure) {
   const std::string to_tap = " at " + tap.address + ", or remove the tap from the file";
   if (tap.is_for_procedures) return "no procedure has a fault there. Point your procedure" + to_tap;
   if (tap.is_standby)
-    return "no fault led a write or an operation there. Raise `explore.pause_ms` above the time "
+    return "no fault led a write or an operation there. Raise `explore.absence_ms` above the time "
            "that a failover needs, point your service" +
            to_tap;
   const std::string if_standby = ". If it is a standby's, list it under `explore.standby_taps`";
@@ -74,8 +72,8 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
       return begins_with_procedure(cell) && has_fault_at_tap(cell, tap.name);
     };
     const auto tries_failover = [&tap](const Cell& cell) {
-      return has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
-             has_fault_at_tap(cell, tap.name);
+      return cell.tier != Tier::Search && has_fault_in_recovery(cell.rules) &&
+             !begins_with_procedure(cell) && has_fault_at_tap(cell, tap.name);
     };
     return has_traffic(observation, tap) || std::ranges::count(unused, tap.name) > 0 ||
            (tap.is_standby && (may_fail_over || std::ranges::any_of(cells, tries_failover))) ||
@@ -89,7 +87,8 @@ std::vector<Cell> idle_tap_gaps(const Topology& topology, const Observation& obs
                                 const std::vector<Cell>& cells) {
   const bool has_procedure = std::ranges::any_of(cells, begins_with_procedure);
   std::vector<Cell> out;
-  const bool may_fail_over = std::ranges::any_of(cells, is_open);
+  const bool may_fail_over = std::ranges::any_of(
+      cells, [](const Cell& cell) { return cell.is_open() && cell.tier < Tier::Search; });
   for (const ExploredTap& tap : idle_taps(topology, observation, cells, may_fail_over))
     out.push_back(gap_cell("tap " + tap.name, why_idle(tap, has_procedure)));
   return out;

@@ -21,13 +21,7 @@ const ExploredKind* find_kind(const WorkloadCells& workload, const std::string& 
 
 KindRole role_of(const WorkloadCells& workload, const Cell& cell) {
   const ExploredKind* kind = find_kind(workload, kind_of(cell.rules));
-  if (kind == nullptr) return KindRole::Other;
-  const bool does_nothing_else = kind->role == KindRole::Hold || kind->role == KindRole::LateRetry;
-  return does_nothing_else && has_fault_in_recovery(cell.rules) ? KindRole::Other : kind->role;
-}
-
-bool is_plain_crash(const WorkloadCells& workload, const Cell& cell) {
-  return role_of(workload, cell) == KindRole::Crash && !has_fault_in_recovery(cell.rules);
+  return kind == nullptr ? KindRole::Other : kind->role;
 }
 
 const ExploredKind* allowed_kind(const experiment::ExploreScope& scope, KindRole role) {

@@ -16,8 +16,6 @@ namespace roulette::chaos::explore {
 [[nodiscard]] const ExploredKind* find_kind(const WorkloadCells& workload, const std::string& name);
 
 [[nodiscard]] KindRole role_of(const WorkloadCells& workload, const Cell& cell);
-// A crash without a second fault.
-[[nodiscard]] bool is_plain_crash(const WorkloadCells& workload, const Cell& cell);
 
 // The first kind of the registry with this role that the scope allows; null if there is none.
 [[nodiscard]] const ExploredKind* allowed_kind(const experiment::ExploreScope& scope,

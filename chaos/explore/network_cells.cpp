@@ -91,6 +91,11 @@ class NetworkPlanner {
     at.site = site;
     at.length_ms = for_ms;
     at.cut_off = std::move(cut_off);
+    // An outage of the server that carries operations out, or of one that is not a part.
+    at.is_absence =
+        workload_.operation.effect == Effect::LaterCall && target.kind == TargetKind::Tap &&
+        (site == Site::EffectAnswer || (site == Site::Cut && place.step->receivers.empty()));
+    if (at.is_absence) at.length_ms = scope_.absence_ms;
   }
 
   void cut_tap(const std::string& tap) {

@@ -11,7 +11,6 @@
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/places.h"
-#include "chaos/explore/run_lessons.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -78,11 +77,12 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   const Observation& observation = context.observation;
   note_blindness(context, places, plan);
   Names spared;
-  Names without_data, remote, containers;
+  Names without_data, remote, containers, restarted;
   std::map<std::string, Names> without_signals;  // by what is missing
   for (const ExploredPart& part : context.topology.parts) {
     if (part.in_scope && part.signal_obstacle)
       without_signals[part.signal_obstacle->missing].push_back(part.name);
+    if (part.takes_signals() && !part.can_stay_down) restarted.push_back(part.name);
     if (!part.in_scope)
       spared.push_back(part.name);
     else if (part.is_container)
@@ -108,14 +108,9 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
        ": listed under `explore.standby_taps`");
   note("faults at the taps ", unused_member_taps(context.topology, observation),
        ": the quorum did not use them in the observing run");
-  note("kills at the rare calls and changes of the start of ", context.scope.untested_repairs,
-       ": listed under `explore.untested_repairs`");
-  note("kills at the system calls of the recovery of ",
-       parts_without_own_work(context.topology, context.workload, observation),
-       ": no work of their own was observed");
+  note("long deaths of ", restarted, ": a supervisor restarts them, so they are only paused");
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   note("faults of the kinds ", context.scope.unrequested, ": not listed under `explore.also`");
-  note("faults of the kinds ", context.scope.unapproved, ": the approval does not name them");
   std::ranges::copy(spared_sentences(observation), std::back_inserter(plan.not_planned));
   std::ranges::copy(context.workload.not_judged, std::back_inserter(plan.not_planned));
   for (const ExploredKind* kind : explored_kinds(context.workload)) {

@@ -10,20 +10,19 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
+#include "chaos/explore/fault_lengths.h"
 #include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/network_cells.h"
 #include "chaos/explore/omissions.h"
 #include "chaos/explore/places.h"
 #include "chaos/explore/record/cell_labels.h"
-#include "chaos/explore/takeover_steps.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
 using Names = std::vector<std::string>;
-
-constexpr std::uint32_t kRestartAfterMs = 100;
 
 Cell cell_of(const std::string& row, const CellTarget& victim, CellDraft draft) {
   Cell cell = labelled_cell(row, victim, std::move(draft.rules));
@@ -34,13 +33,18 @@ Cell cell_of(const std::string& row, const CellTarget& victim, CellDraft draft) 
   return cell;
 }
 
-// The row of the effect that has this cell's trigger, if there is one.
-std::optional<std::string> row_of_effect(const WorkloadCells& workload,
-                                         const Observation& observation, const Cell& cell) {
-  for (const FaultPlace& place : places_of(workload.operation, observation)) {
-    if (place.is_effect && cell.rules.front().trigger == trigger_of(*place.step)) return place.row;
-  }
-  return std::nullopt;
+Tier tier_of(const ExploredKind& kind, const Situation& at) {
+  if (at.is_absence) return Tier::Absences;
+  if (at.site == Site::Wear) return Tier::Wear;
+  return kind.role == KindRole::Crash ? Tier::Rounds : Tier::Messages;
+}
+
+bool is_party(const Step& step, const std::string& part) {
+  return lists(step.senders, part) || lists(step.receivers, part);
+}
+
+bool is_round(const FaultPlace& place) {
+  return is_message(*place.step) && !place.background && !place.polled;
 }
 
 // Another replica may be the sender or the leader next time, and then this part would not recover.
@@ -68,20 +72,22 @@ class Planner {
   CellPlan first_faults() {
     const std::vector<FaultPlace> places = places_of(workload_.operation, observation_);
     for (const FaultPlace& place : places) faults_at(place);
+    absences(places);
     for (const std::string& part : context_.scope.parts) faults_of_part(part, places);
     faults_of_role(TargetKind::Leader, topology_.leaders);
     faults_of_role(TargetKind::Follower, topology_.followers);
     faults_of_workload(places);
     for (const Situation& at : network_situations(context_, places, out_.not_planned))
       offer(at.site, at);
+    wear(places);
+    closing();
     out_.cells = checked_cells(explored_, workload_, observation_, std::move(out_.cells));
     note_omissions(context_, places, out_);
-    const CellPlan sourced =
-        SourcedCells(explored_, context_.scope, workload_, observation_).first();
-    std::vector<Cell> all = sourced.cells;
-    all.insert(all.end(), out_.cells.begin(), out_.cells.end());
-    for (Cell& gap : idle_tap_gaps(topology_, observation_, all))
-      out_.cells.push_back(std::move(gap));
+    CellPlan sourced = SourcedCells(explored_, context_.scope, workload_, observation_).first();
+    std::ranges::move(sourced.cells, std::back_inserter(out_.cells));
+    std::ranges::move(sourced.not_planned, std::back_inserter(out_.not_planned));
+    std::ranges::move(idle_tap_gaps(topology_, observation_, out_.cells),
+                      std::back_inserter(out_.cells));
     if (explored_.system->leader && topology_.leaders.empty())
       out_.not_planned.emplace_back(
           "faults of the leader as such: a part that can lead is in pods, or may not be hit");
@@ -89,7 +95,7 @@ class Planner {
   }
 
   // A fault at an answer leaves the most undone. The calls that only a recovery makes come first.
-  CellPlan second_faults(Cell first, std::vector<Step> recovery) {
+  std::vector<Cell> second_faults(Cell first, std::vector<Step> recovery) {
     const auto is_usual = [this](const Step& step) {
       return has_point(observation_.steps, step.point);
     };
@@ -108,21 +114,19 @@ class Planner {
       crash.among.clear();
       crash.other_instance = true;
     }
-    // In the effect's row, so that a poll with the same trigger adds only the cells that are new.
-    const std::string row =
-        row_of_effect(workload_, observation_, first).value_or(first.result.point);
     for (const Step& step : recovery) {
-      Situation at = message_at({row, &step});
+      Situation at = message_at({first.result.point, &step});
       at.victim = first.victim;
       at.first = &first;
       offer(Site::Recovery, at);
     }
-    return {checked_cells(explored_, workload_, observation_, std::move(out_.cells)), {}};
+    return checked_cells(explored_, workload_, observation_, std::move(out_.cells));
   }
 
   // A member of a quorum is killed only in its own recovery, because the first fault may have used
   // up the spare ones.
   std::vector<Cell> provoked_faults(Cell first, const Step& step) {
+    if (!is_message(step) && !has_own_work(step.via)) return {};
     if (!is_message(step)) aim_restarts_at(step.via, first);
     const FaultPlace place{first.result.point, &step};
     const auto offer_after_first = [&](Site site, Situation at) {
@@ -138,7 +142,7 @@ class Planner {
     const auto is_long = [&](const CellRule& rule) {
       return duration_ms(rule) >= sender->length_ms;
     };
-    if (sender && std::ranges::any_of(first.rules, is_long)) sender->length_ms = kRestartAfterMs;
+    if (sender && std::ranges::any_of(first.rules, is_long)) sender->length_ms = kQuickRestartMs;
     if (sender && changes_state(step.access) && !(workload_.quorum && is_message(step)) &&
         std::ranges::all_of(step.senders, can_be_hit))
       offer_after_first(Site::ProvokedSender, *sender);
@@ -149,19 +153,6 @@ class Planner {
       cell.changes_disk = first.changes_disk;
       if (step.irreversible) cell.danger = kAtEffect - kPerQuickStep;
     }
-    return std::move(out_.cells);
-  }
-
-  std::vector<Cell> pauses() {
-    for (const FaultPlace& place : places_of(workload_.operation, observation_)) {
-      const std::optional<Situation> sender =
-          party_at(place, TargetKind::Sender, place.step->senders);
-      if (sender && is_paused_at(place)) offer(Site::Wait, *sender);
-    }
-    std::erase_if(out_.cells, [this](const Cell& cell) {
-      return duration_ms(cell.rules.front()) != context_.scope.pause_ms;
-    });
-    for (Cell& cell : out_.cells) add_duration_to_id(cell);
     return std::move(out_.cells);
   }
 
@@ -177,9 +168,13 @@ class Planner {
       std::optional<CellDraft> draft = kind->cell(context_, at);
       if (!draft) continue;
       for (const std::string& part : at.cut_off) add_probe(part, *draft);
-      if (kind->role != KindRole::Hold) draft->extra_cost_ms += observation_.operation_ms / 2;
-      out_.cells.push_back(cell_of(at.place.row, at.victim, std::move(*draft)));
-      out_.cells.back().changes_disk = kind->role == KindRole::Disk;
+      draft->extra_cost_ms += observation_.operation_ms / 2;
+      Cell& cell = out_.cells.emplace_back(cell_of(at.place.row, at.victim, std::move(*draft)));
+      cell.changes_disk = kind->role == KindRole::Disk;
+      cell.tier = tier_of(*kind, at);
+      cell.extends_plan =
+          kind->role == KindRole::Crash && site == Site::Sender && at.place.is_effect;
+      if (site == Site::Absence) add_duration_to_id(cell);
     }
   }
 
@@ -195,14 +190,11 @@ class Planner {
 
   // ---- victims ----
 
-  [[nodiscard]] bool is_member(const std::string& part) const {
-    return workload_.quorum && lists(workload_.quorum->members, part);
-  }
+  [[nodiscard]] bool is_member(const std::string& part) const { return context_.is_member(part); }
 
-  [[nodiscard]] std::uint32_t down_ms(const Names& parts) const {
-    const std::optional<Quorum>& quorum = workload_.quorum;
-    const auto is_spare = [&](const std::string& part) { return quorum->can_spare(part); };
-    return quorum && std::ranges::any_of(parts, is_spare) ? quorum->away_ms() : kRestartAfterMs;
+  // Unlike a database or a broker.
+  [[nodiscard]] bool has_own_work(const std::string& part) const {
+    return is_member(part) || (!topology_.is_dependency(part) && !only_answers(observation_, part));
   }
 
   // The sender or the receiver. Any replica may turn out to be the one, also one that the
@@ -223,13 +215,13 @@ class Planner {
     if (std::ranges::all_of(seen, member)) std::erase_if(among, std::not_fn(member));
     Situation at = situation_at(place, {party});
     if (among.size() < topology_.parts.size()) at.aim.among = std::move(among);
-    at.length_ms = down_ms(seen);
+    at.length_ms = down_ms(context_, seen);
     return at;
   }
 
   [[nodiscard]] Situation part_at(const FaultPlace& place, const std::string& part) const {
     Situation at = situation_at(place, {TargetKind::Part, part});
-    at.length_ms = down_ms({part});
+    at.length_ms = down_ms(context_, {part});
     return at;
   }
 
@@ -260,12 +252,18 @@ class Planner {
     const bool is_answer = step.kind == StepKind::Answer;
     const Spared& spared = step.spared;
     const std::optional<Situation> sender = party_at(place, TargetKind::Sender, step.senders);
-    if (sender && spared.kill == KillSpared::No) offer(Site::Sender, *sender);
+    const auto member = [this](const std::string& part) { return is_member(part); };
+    if (is_round(place)) rounds_at(place);
+    // The rounds have the kill of each member, but only this one gets second faults.
+    const bool is_covered =
+        is_round(place) && std::ranges::all_of(step.senders, member) && !place.is_effect;
+    if (sender && spared.kill == KillSpared::No && !is_covered) offer(Site::Sender, *sender);
     if (sender && step.irreversible && step.kind != StepKind::Request)
       offer(Site::AfterEffect, *sender);
     Names receivers = step.receivers;
     std::erase_if(receivers, [&](const std::string& part) {
-      return !step.irreversible && topology_.is_dependency(part);
+      return is_member(part) ? is_round(place)
+                             : !step.irreversible && topology_.is_dependency(part);
     });
     const std::optional<Situation> receiver = party_at(place, TargetKind::Receiver, receivers);
     if (receiver && is_answer && !place.background && !spared.receiver)
@@ -274,16 +272,93 @@ class Planner {
       offer(is_answer ? Site::Answer : Site::Request, message_at(place));
     if (step.kind == StepKind::Request && !place.background && !spared.change)
       offer(Site::Change, message_at(place));
-    if (sender && is_paused_at(place)) offer(Site::Wait, *sender);
+    if (sender && is_paused_at(place)) {
+      Situation wait = *sender;
+      wait.length_ms = pause_ms(context_, place);
+      wait.is_absence = wait.length_ms > std::max(context_.scope.pause_ms, sender->length_ms);
+      offer(Site::Wait, wait);
+    }
     if (is_message(step) && (!is_answer || step.irreversible) && !place.background && !spared.delay)
       offer(Site::SlowCall, message_at(place));
+  }
+
+  // Where several members pass one point, each is killed at a message of its own.
+  void rounds_at(const FaultPlace& place) {
+    const Step& step = *place.step;
+    for (const std::string& part : context_.scope.parts) {
+      if (!is_member(part) || !topology_.takes_signals(part) || !is_party(step, part)) continue;
+      Situation at = part_at(place, part);
+      const bool sends = lists(step.senders, part);
+      if ((sends ? step.senders : step.receivers).size() > 1)
+        at.aim = {.target = {sends ? TargetKind::Sender : TargetKind::Receiver},
+                  .among = {part},
+                  .trigger = at.aim.trigger};
+      offer(Site::Round, at);
+    }
+  }
+
+  // Each begins at the last effect, or at a member's last round, where the most is left undone.
+  void absences(const std::vector<FaultPlace>& places) {
+    const auto offer_absence = [this](Situation at, const Names& parts) {
+      at.length_ms = absence_ms(context_, parts);
+      at.is_absence = true;
+      offer(Site::Absence, at);
+    };
+    const std::vector<const FaultPlace*> effects = first_and_last_effect(places);
+    const FaultPlace effect = effects.empty() ? FaultPlace{} : *effects.back();
+    // Which replica does the work may differ from copy to copy.
+    if (effect.step != nullptr && may_have_standby(context_, *effect.step)) {
+      if (const auto sender = party_at(effect, TargetKind::Sender, effect.step->senders))
+        offer_absence(*sender, effect.step->senders);
+    }
+    for (const std::string& part : context_.scope.parts) {
+      if (!topology_.takes_signals(part)) continue;
+      const auto own = std::find_if(places.rbegin(), places.rend(), [&](const FaultPlace& place) {
+        return is_member(part) && is_round(place) && is_party(*place.step, part);
+      });
+      Situation at = part_at(own == places.rend() ? effect : *own, part);
+      at.cut_off = {part};
+      offer_absence(at, {part});
+    }
+  }
+
+  // After the first answer, no lease has to end before the operation goes on.
+  void wear(const std::vector<FaultPlace>& places) {
+    const auto first = std::ranges::find_if(places, [](const FaultPlace& place) {
+      return is_round(place) && place.step->kind == StepKind::Answer && !place.step->client;
+    });
+    if (first != places.end()) offer(Site::Wear, message_at(*first));
+  }
+
+  // The quickest restart of each part with work of its own, and then each member is needed.
+  void closing() {
+    const auto restarts = [](const Cell& cell) {
+      return fault::find_fault(cell.rules.front().kind)->ends_victim();
+    };
+    std::vector<Cell> plan = std::exchange(out_.cells, {});
+    for (const ExploredPart& part : topology_.parts) {
+      if (!part.in_scope || !has_own_work(part.name)) continue;
+      Situation at = situation_at({}, {TargetKind::Part, part.name});
+      at.length_ms = kQuickRestartMs;
+      if (part.takes_signals()) offer(Site::AnyTime, at);
+      if (part.in_pods) offer(Site::Pods, at);
+      if (const auto cell = std::ranges::find_if(out_.cells, restarts); cell != out_.cells.end()) {
+        add_duration_to_id(plan.emplace_back(cell_of("", at.victim, {{cell->rules.front()}})));
+        plan.back().tier = Tier::Closing;
+      }
+      out_.cells.clear();
+    }
+    const std::optional<Quorum>& quorum = workload_.quorum;
+    if (const auto probe = quorum && quorum->probe ? quorum->probe(context_, "") : std::nullopt)
+      plan.emplace_back(cell_of("", {}, {{*probe}, 0, 2 * quorum->away_ms()})).tier = Tier::Closing;
+    out_.cells = std::move(plan);
   }
 
   void faults_of_role(TargetKind role, const Names& parts) {
     if (parts.empty()) return;
     Situation at = situation_at({}, {role});
     at.aim.among = parts;
-    at.length_ms = down_ms(parts);
+    at.length_ms = down_ms(context_, parts);
     offer(Site::Role, at);
   }
 
@@ -365,8 +440,6 @@ class Planner {
     }
     offer(Site::Workload, {});
     if (workload_.not_planned) out_.not_planned = workload_.not_planned(context_);
-    for (const std::string& pauses : untried_pauses_of_spares(context_))
-      out_.not_planned.push_back(pauses);
     if (workload_.recognises_repeats)
       offer(Site::Client, situation_at({}, {TargetKind::Workload, kClientTarget}));
     else
@@ -389,16 +462,10 @@ CellPlan plan_cells(const experiment::Experiment& explored, const experiment::Ex
   return Planner(explored, scope, workload, observation).first_faults();
 }
 
-bool has_second_faults(const WorkloadCells& workload, const Observation& observation,
-                       const Cell& cell) {
-  return is_plain_crash(workload, cell) && cell.victim.kind == TargetKind::Sender &&
-         row_of_effect(workload, observation, cell).has_value();
-}
-
-CellPlan plan_second_faults(const experiment::Experiment& explored,
-                            const experiment::ExploreScope& scope, const WorkloadCells& workload,
-                            const Observation& observation, const Cell& first,
-                            const std::vector<Step>& recovery) {
+std::vector<Cell> plan_second_faults(const experiment::Experiment& explored,
+                                     const experiment::ExploreScope& scope,
+                                     const WorkloadCells& workload, const Observation& observation,
+                                     const Cell& first, const std::vector<Step>& recovery) {
   return Planner(explored, scope, workload, observation).second_faults(first, recovery);
 }
 
@@ -410,13 +477,6 @@ std::vector<Cell> draft_provoked_faults(const experiment::Experiment& explored,
   return Planner(explored, scope, workload, observation).provoked_faults(first, provoked);
 }
 
-std::vector<Cell> draft_longer_pauses(const experiment::Experiment& explored,
-                                      const experiment::ExploreScope& scope,
-                                      const WorkloadCells& workload,
-                                      const Observation& observation) {
-  return Planner(explored, scope, workload, observation).pauses();
-}
-
 Cell gap_cell(const std::string& name, const std::string& reason) {
   Cell cell = labelled_gap(name);
   cell.sentence = "Missing for a pass: " + name;
@@ -424,15 +484,6 @@ Cell gap_cell(const std::string& name, const std::string& reason) {
   cell.result.reason = reason;
   cell.danger = kUnlikely;
   cell.attempts = kMostAttempts;
-  return cell;
-}
-
-Cell longer_hold(const WorkloadHold& hold, const Cell& planned, std::uint32_t for_ms) {
-  CellDraft draft{planned.rules};
-  draft.rules.front().parameters[kForMs] = for_ms;
-  Cell cell = cell_of(planned.result.point, planned.victim, std::move(draft));
-  add_duration_to_id(cell);
-  cell.sentence = hold.sentence(for_ms);
   return cell;
 }
 

@@ -300,8 +300,7 @@ bool reopen_tagged_upgrades(const experiment::SystemPlan& system, Exploration& e
   bool out = false;
   for (Cell& cell : exploration.cells) {
     record::CellResult& result = cell.result;
-    if (result.status != record::CellStatus::Exercised || std::ranges::none_of(cell.rules, has_tag))
-      continue;
+    if (!cell.has_held() || std::ranges::none_of(cell.rules, has_tag)) continue;
     result.status = record::CellStatus::NotRun;
     result.run_folder.clear();
     result.victim_names.clear();

@@ -64,6 +64,7 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
                          .signal_obstacle = part.target.signal_obstacle,
                          .has_disposable_data = part.data.disposable,
                          .is_supervised = experiment::is_restarted_by_others(part),
+                         .can_stay_down = part.target.can_stay_down || !part.target.supervised,
                          .is_replicated = part.target.replicated});
   }
   for (const experiment::TapPlan& tap : system.taps) {

@@ -22,7 +22,8 @@ struct ExploredPart {
   bool is_remote = false, in_pods = false, is_container = false;
   std::optional<experiment::SignalObstacle> signal_obstacle;  // then it can only be removed
   bool has_disposable_data = false;
-  bool is_supervised = false;  // others restart it, so the run cannot keep it down
+  bool is_supervised = false;  // others restart it
+  bool can_stay_down = false;  // after a kill, for as long as the run wants
   bool is_replicated = false;  // it may have several instances
 
   [[nodiscard]] bool takes_signals() const { return in_scope && !signal_obstacle; }

@@ -10,10 +10,9 @@
 
 namespace roulette::chaos::explore {
 
-// Of the run that follows those in `exploration.runs`. No fault becomes due after `load_s`.
+// Of the last of `exploration.runs`. Only its closing cells become due after `load_s`.
 [[nodiscard]] Result<experiment::Experiment> trial_experiment(
-    const experiment::Experiment& explored, const Exploration& exploration, const Trial& trial,
-    double load_s);
+    const experiment::Experiment& explored, const Exploration& exploration, double load_s);
 
 // YAML, with the explanation and the remedy in its description.
 [[nodiscard]] Result<std::string> reproduction_text(const experiment::Experiment& explored,

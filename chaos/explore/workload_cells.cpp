@@ -43,11 +43,18 @@ void update_untested(const WorkloadCells& workload, const Cell& held, const judg
   append_untested(untested, workload.untraced);
 }
 
+bool PlanContext::is_member(const std::string& part) const {
+  return workload.quorum && lists(workload.quorum->members, part);
+}
+
 WorkloadCells workload_cells(const experiment::Experiment& explored) {
   const auto* explorer =
       experiment::registry().find<WorkloadExplorer>(explored.system->workload->key);
   WorkloadCells out = explorer != nullptr ? explorer->cells(explored) : WorkloadCells{};
   out.untraced = untraced_parts_words(*explored.system, out.dependencies);
+  if (const auto scope = experiment::explore_scope(explored); scope && scope->has_short_absences)
+    append_untested(out.untraced, "absences of more than " + std::to_string(scope->absence_ms) +
+                                      " ms not tested");
   return out;
 }
 

@@ -15,7 +15,6 @@
 
 #include "chaos/explore/explored_kind.h"
 #include "chaos/explore/observe/follower.h"
-#include "chaos/explore/observe/stalls.h"
 
 namespace roulette::chaos::explore {
 
@@ -25,7 +24,8 @@ struct Quorum {
   bool has_spare = false;                            // the others can do without one member
   std::uint32_t outage_ms = 0;                       // the longest that the file allows
   std::map<std::string, std::string> member_of_tap;  // where all its traffic is that member's
-  // A rule that shows that the member takes part again. Nothing if the scope allows none.
+  // A rule that shows that the member takes part again, or each one if `member` is empty. Nothing
+  // if the scope allows none.
   std::function<std::optional<CellRule>(const PlanContext&, const std::string& member)> probe;
 
   // A spare member stays away for longer than the allowed outage, or a run could not tell a slow
@@ -34,14 +34,6 @@ struct Quorum {
   [[nodiscard]] bool can_spare(const std::string& part) const {
     return has_spare && lists(members, part);
   }
-};
-
-// The workload keeps operations from completing while a fault lasts. That alone may do harm, so
-// one of its kinds (KindRole::Hold) does nothing else, for as long as its `for_ms` says.
-struct WorkloadHold {
-  std::uint32_t most_ms = 0;
-  std::function<std::uint32_t(const judge::Verdict&)> held_ms;  // in that run, in total
-  std::function<std::string(std::uint32_t for_ms)> sentence;
 };
 
 struct WorkloadCells {
@@ -57,9 +49,6 @@ struct WorkloadCells {
   // The taps that the run's own calls pass, each with the key of the file that leads through it.
   std::map<std::string, std::string> own_taps;
   bool recognises_repeats = false;  // the service can tell that a request is a repeated one
-  // The client's timeout, if it repeats a request that may still be in progress. Otherwise 0.
-  std::uint32_t retry_timeout_ms = 0;
-  std::string part_of_all_requests;  // the client calls only this part; empty if that is not known
   std::optional<Quorum> quorum;
   std::string effect_words = "complete an operation";  // after "no message was seen to"
   // Sentences: which of its own kinds are left out, and why. May be unset.
@@ -78,17 +67,8 @@ struct WorkloadCells {
   // ---- the runs
   bool declines_by_design = false;  // the observation then sends another operation instead
   double watch_s = 0;               // about how long a run goes on after its last cell
-  bool has_long_holds = false;      // an exploration then begins with a survey (cell_order.h)
-  // An answer that a violation points to was wrong when it came, unlike that to a write which was
-  // lost later. A later fault then cannot be its cause.
-  bool points_to_wrong_answers = false;
-  std::optional<WorkloadHold> hold;
-  // Of a run that passed. Unset: no lease is learnt from a stalled operation.
-  std::function<Result<EffectTimes>(const std::string& run_dir)> effect_times;
-  // The arguments by which its findings name an operation and an effect of it. The records of taps
-  // name the effect in TapMessage::txid.
-  std::string operation_argument, effect_argument;
-  // That by which they name an operation of the earlier run in their argument `run`. May be empty.
+  bool has_hold = false;  // it keeps operations from completing for some time after each fault
+  // The argument by which its findings name an operation of an earlier run. May be empty.
   std::string earlier_operation_argument;
   std::vector<std::string> harmless_doubts;    // codes of its findings: see doubts.h
   std::vector<std::string> unfinished_doubts;  // those that are harmless in a stopped run only

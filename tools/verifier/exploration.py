@@ -13,7 +13,7 @@ from .report import LaterRules, Report
 from .run_bundle import verify_run
 from .statement import check_envelope, check_time_stamp
 
-NEWEST_EXPLORATION_VERSION, MOST_EXPLORATION_BYTES = 14, 32 << 20
+NEWEST_EXPLORATION_VERSION, MOST_EXPLORATION_BYTES = 15, 32 << 20
 # The status of a cell as that of a test in the signed statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",

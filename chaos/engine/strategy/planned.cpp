@@ -83,47 +83,24 @@ Result<json> widest_run(const experiment::Experiment& explored) {
   return run;
 }
 
-struct ExploreApproval {
-  json run;                     // the widest that it allows
-  json kinds = json::object();  // the longest of each, in ms
-  std::uint32_t left_s = 0;
-};
+}  // namespace
 
-// Of the plans that explore this file: a valid one with time left, and the newest.
-ExploreApproval best_approval(const evidence::govern::GovernanceState& state, const json& widest,
-                              std::int64_t now) {
-  ExploreApproval best{widest};
-  std::optional<std::tuple<bool, bool>> best_rank;
-  for (const auto& [number, plan] : state.plans()) {
-    if (!evidence::govern::explores_file_of(plan.facts, widest)) continue;
-    const std::tuple rank(state.plan_defect(number, widest, now).empty(),
-                          state.remaining_s(number) > 0);
-    if (best_rank && rank < *best_rank) continue;
-    best.kinds = plan.facts.at(evidence::govern::kExplore).at("kinds");
-    best_rank = rank;
-  }
-  return best;
-}
-
-// Nothing if no governance applies.
-Result<std::optional<ExploreApproval>> approval_of(const experiment::Experiment& explored,
-                                                   const RunOptions& options) {
+Result<std::optional<std::uint32_t>> approved_seconds(const experiment::Experiment& explored,
+                                                      const RunOptions& options) {
   const auto obeyed = evidence::govern::folder_to_obey(options.govern, &explored);
   if (!obeyed) return obeyed.error();
   const std::optional<std::string>& folder = *obeyed;
-  if (!folder) return std::optional<ExploreApproval>();
+  if (!folder) return std::optional<std::uint32_t>();
   const Result<std::string> text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
-  const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
-  const Result<json> widest = scope ? widest_run(explored) : scope.error();
+  const Result<json> widest = widest_run(explored);
   if (!widest) return widest.error();
   const evidence::govern::Reading log = evidence::govern::read_log(*text);
   const std::string refused = "refused by " + *folder + ": ";
   if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
   const evidence::govern::GovernanceState& state = log.state;
   const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), state.last_at());
-  ExploreApproval out = best_approval(state, *widest, now);
-  if (const std::string why = evidence::govern::run_defect(state, out.run, now); !why.empty())
+  if (const std::string why = evidence::govern::run_defect(state, *widest, now); !why.empty())
     return Error{ErrorKind::Preflight,
                  refused + why +
                      (state.lever() ? ""
@@ -131,15 +108,12 @@ Result<std::optional<ExploreApproval>> approval_of(const experiment::Experiment&
                                       "plan FILE --explore --minutes N`)")};
   std::uint64_t most_s = 0;
   for (const auto& [number, plan] : state.plans()) {
-    if (state.plan_defect(number, out.run, now).empty())
+    if (state.plan_defect(number, *widest, now).empty())
       most_s = std::max(most_s, state.remaining_s(number));
   }
-  out.left_s = static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(most_s, std::uint64_t{evidence::govern::kMostExploredMinutes} * 60));
-  return std::optional(std::move(out));
+  return std::optional(static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(most_s, std::uint64_t{evidence::govern::kMostExploredMinutes} * 60)));
 }
-
-}  // namespace
 
 Result<experiment::Experiment> search_step(const experiment::Experiment& experiment,
                                            const escalation::Disturbance& step) {
@@ -206,28 +180,6 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   if (experiment->sequence) out += "  " + experiment::sequence_sentence(*experiment) + "\n";
   for (const experiment::FaultInstance& one : experiment::draw_schedule(*experiment).instances)
     out += "  " + experiment::fault_sentence(*experiment, one) + "\n";
-  return out;
-}
-
-Result<std::optional<std::uint32_t>> approved_seconds(const experiment::Experiment& explored,
-                                                      const RunOptions& options) {
-  const Result<std::optional<ExploreApproval>> approval = approval_of(explored, options);
-  if (!approval) return approval.error();
-  return *approval ? std::optional((*approval)->left_s) : std::optional<std::uint32_t>();
-}
-
-Result<experiment::ExploreScope> approved_scope(const experiment::Experiment& explored,
-                                                const experiment::ExploreScope& scope,
-                                                const RunOptions& options) {
-  const Result<std::optional<ExploreApproval>> approval = approval_of(explored, options);
-  if (!approval) return approval.error();
-  if (!*approval) return scope;
-  experiment::ExploreScope out = scope;
-  for (const auto& [name, most_ms] : (*approval)->kinds.items()) {
-    const fault::FaultKind* kind = fault::find_fault(name);
-    if (kind != nullptr && kind->effect == fault::FaultEffect::Pauses && out.allows(name))
-      out.most_pause_ms = std::min(out.most_pause_ms, most_ms.get<std::uint32_t>());
-  }
   return out;
 }
 

@@ -12,7 +12,6 @@
 
 #include "chaos/engine/escalation/disturbance.h"
 #include "chaos/experiment/experiment.h"
-#include "chaos/experiment/explore_scope.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::engine {
@@ -39,9 +38,5 @@ enum class PlanKind : std::uint8_t { Run, Search, Exploration };
 // approved plan covers the file's scope now.
 [[nodiscard]] Result<std::optional<std::uint32_t>> approved_seconds(
     const experiment::Experiment& explored, const RunOptions& options);
-// The file's scope within that plan, with the same error.
-[[nodiscard]] Result<experiment::ExploreScope> approved_scope(
-    const experiment::Experiment& explored, const experiment::ExploreScope& scope,
-    const RunOptions& options);
 
 }  // namespace roulette::chaos::engine

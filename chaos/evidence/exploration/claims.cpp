@@ -9,11 +9,9 @@
 
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/explore/closing.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
-#include "chaos/explore/repairs.h"
 #include "chaos/explore/untapped.h"
 #include "chaos/judge/stated_verdict.h"
 #include "chaos/record/exploration_tags.h"
@@ -26,7 +24,6 @@ namespace {
 
 using explore::Cell;
 using explore::Exploration;
-using record::CellStatus;
 using Sentences = std::vector<std::string>;
 
 // The run from which the cells were planned.
@@ -66,6 +63,16 @@ bool has_explored_load(const experiment::Experiment& explored, const json& file,
 std::string hold_defect(const Exploration& exploration, const Cell& cell,
                         const explore::RunEntry& entry, const Verification& run) {
   if (cell.rules.empty()) return "it has no faults";
+  if (entry.verdict != "pass" && (exploration.older || !explore::is_sound(*run.verdict)))
+    return "its run has not passed, and not only for the faults of other cells";
+  const explore::CellList closing = closing_cells(exploration);
+  const explore::CellList all = cells_named(exploration, entry.cells);
+  const std::size_t rules = rules_of(exploration, all).size();
+  for (std::size_t i = 1; i <= closing.size(); ++i) {
+    if (i > all.size() || all[all.size() - i] != closing[closing.size() - i] ||
+        !run.proven_rules.contains(rules - i))
+      return "its run does not end with the closing cells";
+  }
   // Its own place among the run's faults, so that one fault cannot hold two cells.
   const auto listed = std::ranges::find(entry.cells, cell.result.id);
   const Sentences before(entry.cells.begin(), listed);
@@ -101,14 +108,11 @@ bool is_violation(const explore::ExplorationFinding& finding, const judge::Verdi
 
 Claims::Claims(const Exploration& exploration, const experiment::Experiment& explored,
                const experiment::ExploreScope& scope)
-    : exploration_(exploration),
-      explored_(explored),
-      scope_(experiment::with_unapproved(scope, exploration.unapproved)) {
+    : exploration_(exploration), explored_(explored), scope_(scope) {
   caveats_.not_checked = {
       "whether the plan is complete: a cell that no run tried may have been removed, and the "
       "lengths of faults are not compared with a plan",
-      "the sentences, times, observed victims, `untried_recoveries` and `untried_takeovers` in "
-      "explore.json, which its views repeat"};
+      "the sentences, times and observed victims in explore.json, which its views repeat"};
   if (!explore::needs_bound_id(exploration))
     caveats_.not_checked.emplace_back(
         "that `explore` in experiment.yaml is what the exploration began with: no run records it");
@@ -124,15 +128,15 @@ Sentences Claims::check_references() const {
   const auto require_run = [&](const std::string& what, const std::string& folder,
                                const std::string& verdict) {
     const auto run = std::ranges::find(exploration_.runs, folder, &explore::RunEntry::folder);
-    if (folder.empty() || run == exploration_.runs.end() || run->verdict != verdict)
+    if (run == exploration_.runs.end() || folder.empty() || !has_verdict(*run))
+      out.push_back(what + " does not name a run with a verdict");
+    else if (!verdict.empty() && run->verdict != verdict)
       out.push_back(what + " does not name a run with the verdict " + verdict);
   };
   for (const Cell& cell : exploration_.cells) {
     const record::CellResult& result = cell.result;
-    if (result.status == CellStatus::Exercised)
-      require_run("cell " + result.id, result.run_folder, "pass");
-    if (result.status == CellStatus::Failed || result.status == CellStatus::Suspected)
-      require_run("cell " + result.id, result.run_folder, "fail");
+    if (cell.has_held()) require_run("cell " + result.id, result.run_folder, "");
+    if (cell.has_failed()) require_run("cell " + result.id, result.run_folder, "fail");
   }
   for (const explore::ExplorationFinding& finding : exploration_.findings) {
     require_run("the finding " + finding.code, finding.first_run, "fail");
@@ -214,34 +218,14 @@ void Claims::weigh_errors(const std::vector<LoggedTrial>& logged) {
 Sentences Claims::check_untested() {
   if (is_older_)
     caveats_.not_checked.emplace_back(
-        "the observation, waivers, findings and closing run that an earlier release lists");
+        "the observation, waivers, findings and closing that an earlier release lists");
   if (is_older_ || verdict_of(exploration_) != judge::VerdictKind::Pass) return {};
   Sentences out;
   if (exploration_.untested != untested_)
     out.emplace_back("`untested` is not what its runs leave out");
   Sentences waivers = waivers_;
-  explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
   explore::waive_untapped(explored_, scope_, waivers);
-  explore::waive_repairs(scope_, waivers);
   if (exploration_.waivers != waivers) out.emplace_back("`waivers` are not those of its runs");
-  return out;
-}
-
-Sentences Claims::check_closing(const explore::RunEntry& entry,
-                                const std::set<std::uint64_t>& proven, std::uint32_t load_s) const {
-  const explore::CellList cells =
-      explore::closing_cells(workload_, exploration_, explore::lasting_parts(explored_));
-  Sentences out;
-  if (cells_named(exploration_, entry.cells) != cells)
-    out.emplace_back("the closing run does not have the restart of each part that keeps running");
-  else if (proven.size() != rules_of(exploration_, cells).size())
-    out.emplace_back("the closing run does not prove each of its faults");
-  if (cells.empty() && load_s < explore::least_closing_load_s(exploration_.observation))
-    out.emplace_back("the closing run is too short");
-  for (const Cell& cell : exploration_.cells) {
-    if (cell.result.run_folder == entry.folder)
-      out.push_back("the closing run is the one that tried the cell " + cell.result.id);
-  }
   return out;
 }
 
@@ -252,8 +236,8 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
   explore::update_untested(workload_, cell, *run.verdict, untested_);
 }
 
-// An earlier release had other findings, closing runs and observations.
-void Claims::check_as_current(std::size_t index, const Verification& run, std::uint32_t load_s,
+// An earlier release had other findings and observations.
+void Claims::check_as_current(std::size_t index, const Verification& run,
                               const std::filesystem::path& records, Sentences& out) {
   const explore::RunEntry& entry = exploration_.runs.at(index);
   for (const explore::ExplorationFinding& finding : exploration_.findings) {
@@ -263,8 +247,6 @@ void Claims::check_as_current(std::size_t index, const Verification& run, std::u
       out.push_back("the run does not show the finding " + finding.code);
   }
   explore::note_waivers(*run.verdict, waivers_);
-  if (is_last_of_copy(exploration_, index) && verdict_of(exploration_) == judge::VerdictKind::Pass)
-    std::ranges::move(check_closing(entry, run.proven_rules, load_s), std::back_inserter(out));
   if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
     const auto seen = read_observation(records.string(), explored_, workload_.operation);
     if (!seen || *seen != exploration_.observation)
@@ -293,12 +275,12 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
     out.emplace_back("the run's faults are not those of its cells");
   for (const Cell& cell : exploration_.cells) {
     if (cell.result.run_folder != entry.folder) continue;
-    if (cell.result.status == CellStatus::Exercised)
+    if (cell.has_held())
       check_held(cell, entry, run, out);
     else if (!explore::lists(entry.cells, cell.result.id))
       out.push_back("the run does not have the cell " + cell.result.id + ", which names it");
   }
-  if (!is_older_) check_as_current(index, run, experiment->workload.duration_s, records, out);
+  if (!is_older_) check_as_current(index, run, records, out);
   if (verdict_of(exploration_) == judge::VerdictKind::Pass) {
     for (const Cell& gap : explore::untapped_gaps(explored_, scope_, records.string()))
       object((is_older_ ? "" : "it says pass, but ") + gap.result.reason, out);

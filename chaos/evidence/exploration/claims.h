@@ -1,7 +1,7 @@
 // Compares what explore.json claims with runs that were judged again. It does not plan.
 //
 // Invariant: if no function here reports anything for any run, every held cell was injected as its
-// labels say, with proof, in a run of the explored file that passed. A pass also needs an empty
+// labels say, with proof, in a sound run of the explored file. A pass also needs an empty
 // Caveats::against_pass. Whether the listed cells are all that the planner made is not checked.
 #pragma once
 
@@ -38,11 +38,6 @@ class Claims {
   // Part of check_run(): other runs cannot make up for a lasting doubt.
   [[nodiscard]] std::vector<std::string> check_doubts(std::size_t index,
                                                       const judge::Verdict& verdict);
-  // Part of check_run(), for the last run of a pass: it must restart every part, and hold no cell.
-  // `proven`: the indexes of its proven faults.
-  [[nodiscard]] std::vector<std::string> check_closing(const explore::RunEntry& entry,
-                                                       const std::set<std::uint64_t>& proven,
-                                                       std::uint32_t load_s) const;
   // After all runs: a pass must say what they have left untested, and what they waived.
   [[nodiscard]] std::vector<std::string> check_untested();
   // After all runs: a run without records could have failed, unless `logged` says otherwise.
@@ -59,12 +54,12 @@ class Claims {
   void object(const std::string& what, std::vector<std::string>& out);
   void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
                   const Verification& run, std::vector<std::string>& out);
-  void check_as_current(std::size_t index, const Verification& run, std::uint32_t load_s,
+  void check_as_current(std::size_t index, const Verification& run,
                         const std::filesystem::path& records, std::vector<std::string>& out);
 
   const explore::Exploration& exploration_;
   const experiment::Experiment& explored_;
-  const experiment::ExploreScope scope_;  // as its approval had it
+  const experiment::ExploreScope scope_;
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
   // These by the runs so far.
   bool is_older_ = exploration_.older.has_value();

@@ -9,13 +9,11 @@
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
-#include "chaos/evidence/govern/exploration_plan.h"
 #include "chaos/evidence/known_faults.h"
 #include "chaos/evidence/seal.h"
 #include "chaos/evidence/series_comparison.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
-#include "chaos/experiment/footprint.h"
 #include "chaos/explore/record/exploration_id.h"
 #include "common/json/json.h"
 
@@ -120,7 +118,6 @@ class ExplorationVerifier {
     }
     for (const std::string& what : claims.check_untested()) out_.find("explore.json: " + what);
     check_logs(exploration, claims);
-    check_unapproved(exploration, experiment::footprint_of(*explored, *scope));
     for (const std::string& name : runs_)
       out_.find(name + ": explore.json lists no such run with a verdict");
     if (!required_.governance.empty() && result_.allowed_by.empty())
@@ -230,22 +227,6 @@ class ExplorationVerifier {
       result_.caveats.not_checked.emplace_back(
           "that no run was removed from the end of the list: --audit-log names no log with its "
           "runs");
-  }
-
-  // An exploration may say that its approval names fewer kinds only if a log has that.
-  void check_unapproved(const explore::Exploration& exploration, const json& footprint) {
-    if (exploration.unapproved.empty()) return;
-    const json run{{govern::kFootprint, footprint}};
-    for (const auto& [fingerprint, text] : logs_) {
-      const govern::Reading log = govern::read_log(text);
-      for (const auto& [number, plan] : log.state.plans()) {
-        if (plan.run == 0 || !govern::explores_file_of(plan.facts, run)) continue;
-        const json& kinds = plan.facts.at(govern::kExplore).at("kinds");
-        const auto is_named = [&kinds](const std::string& kind) { return kinds.contains(kind); };
-        if (std::ranges::none_of(exploration.unapproved, is_named)) return;
-      }
-    }
-    out_.find("explore.json: no plan that its runs used lacks the kinds that it calls unapproved");
   }
 
   void take_verdict(const judge::Verdict& verdict) {

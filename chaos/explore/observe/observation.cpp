@@ -347,6 +347,14 @@ bool has_point(const std::vector<Step>& steps, const std::string& point) {
   return std::ranges::find(steps, point, &Step::point) != steps.end();
 }
 
+std::uint32_t effect_ms(const Observation& observation) {
+  std::uint32_t out = observation.accepted_ms;
+  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+    for (const Step& step : *steps) out = std::max(out, step.irreversible ? step.at_ms : 0);
+  }
+  return out;
+}
+
 bool only_answers(const Observation& observation, const std::string& part) {
   bool answers = false;
   for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {

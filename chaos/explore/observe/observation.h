@@ -103,6 +103,8 @@ struct Observation {
 [[nodiscard]] std::string first_points(const std::vector<std::string>& points);
 [[nodiscard]] bool has_point(const std::vector<Step>& steps, const std::string& point);
 [[nodiscard]] bool has_rare_point(const Observation& observation, const std::string& tap);
+// The typical time from a request until its operation takes effect.
+[[nodiscard]] std::uint32_t effect_ms(const Observation& observation);
 // Whether the part receives calls and makes none, as a database does.
 [[nodiscard]] bool only_answers(const Observation& observation, const std::string& part);
 
@@ -141,11 +143,8 @@ struct OperationShape {
                                                    const experiment::Experiment& experiment,
                                                    const OperationShape& shape);
 
-inline constexpr std::size_t kMostRecoveryPoints = 1000;
-
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
-// succeeded after its return, each point once. `rule` is the fault's index in the file. A result
-// with kMostRecoveryPoints steps may lack later ones.
+// succeeded after its return, each point once. `rule` is the fault's index in the file.
 [[nodiscard]] Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t rule);
 
 }  // namespace roulette::chaos::explore

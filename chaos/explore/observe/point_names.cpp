@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "chaos/base/power/named_call.h"
-#include "chaos/base/text/padded_uuids.h"
 #include "chaos/base/text/words.h"
 #include "chaos/tap/message_names.h"
 
@@ -21,8 +20,6 @@ namespace fs = std::filesystem;
 
 constexpr std::int64_t kSameMessageUs = 100'000;  // between two sends
 constexpr std::size_t kMostPatternBytes = 100;    // of one name in a path
-constexpr std::size_t kLeastHexIdBytes = 6;       // the shortest group of a padded UUID
-constexpr std::size_t kLeastLongIdBytes = 20;     // an xid; a ULID has 26
 
 struct Usage {
   std::set<std::size_t> periods;
@@ -61,20 +58,6 @@ std::string name_pattern(const std::string& name, bool keeps_digits = false) {
     if (c != '/') add({c}, c == '.' || c == '-');
   }
   return out.size() > kMostPatternBytes ? "*" : out;
-}
-
-std::string unnumbered_word(std::string_view word) {
-  const std::string stem(word.substr(0, word.find_last_not_of("0123456789") + 1));
-  if (word.size() >= kLeastLongIdBytes && !is_lasting_word(stem)) return "*";
-  std::string out;
-  while (!word.empty()) {
-    std::size_t length = std::min(word.find_first_not_of("0123456789abcdefABCDEF"), word.size());
-    if (length < kLeastHexIdBytes)
-      length = std::min(word.find_first_not_of("0123456789"), word.size());
-    out += length == 0 ? word.front() : '*';
-    word.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return out;
 }
 
 // Its own pattern, and the one for a name that is random although it looks like a word.
@@ -196,20 +179,6 @@ std::string file_pattern(const std::string& path, bool keeps_digits) {
   const std::string name = name_pattern(fs::path(path).filename().string(), keeps_digits);
   const auto is_letter = [](char c) { return is_alphanumeric(c) && (c < '0' || c > '9'); };
   return std::ranges::any_of(name, is_letter) ? name : in_folder(path, name);
-}
-
-std::string unnumbered_path(const std::string& path) {
-  std::string out, word;
-  for (const char c : with_padded_uuids(path) + "/") {
-    if (is_alphanumeric(c)) {
-      word += c;
-      continue;
-    }
-    out += (is_lasting_word(word) ? word : unnumbered_word(word)) + c;
-    word.clear();
-  }
-  out.pop_back();
-  return out;
 }
 
 void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPlan>& taps) {

@@ -21,8 +21,5 @@ void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPla
 // "wal/*" for "/data/wal/000001A7": the file's name without what may be a number or random.
 // With `keeps_digits`, a single digit stays, as in "wal.2".
 [[nodiscard]] std::string file_pattern(const std::string& path, bool keeps_digits = false);
-// "/data/nonce_*.db" for "/data/nonce_01.db": without numbers, UUIDs, and hex or long ids. Unlike a
-// pattern it keeps the rest of each word, so two short random names usually differ in it.
-[[nodiscard]] std::string unnumbered_path(const std::string& path);
 
 }  // namespace roulette::chaos::explore

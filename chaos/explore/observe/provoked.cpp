@@ -5,6 +5,9 @@
 #include <map>
 #include <utility>
 
+#include "chaos/base/files/record_file.h"
+#include "chaos/base/power/named_call.h"
+#include "chaos/base/text/padded_uuids.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/point_names.h"
@@ -16,6 +19,8 @@ namespace {
 
 using record::Access;
 using record::TapMessage;
+
+constexpr std::uint32_t kMostPassesOfCall = 4;
 
 // The fault that the message's operation met, or else the last one before the message.
 const record::FaultLine* provoking_fault(const std::vector<record::FaultLine>& faults,
@@ -144,6 +149,67 @@ class ProvokedReader {
   std::map<std::pair<std::string, std::string>, ProvokedStep> found_;  // by point and anchor
 };
 
+bool is_usual_call(const Observation& observation, std::string_view part,
+                   const power::NamedCall& call) {
+  const auto matches = [&](const Step& step) {
+    const auto point = experiment::parse_call_point(step.point);
+    return point && point->part == part && point->call == call.name && call.matches(point->filter);
+  };
+  return std::ranges::any_of(observation.steps, matches) ||
+         std::ranges::any_of(observation.background, matches);
+}
+
+// Of the last of a process's calls. A trigger counts each earlier call that matches.
+Step step_of_call(const std::string& part, const std::vector<power::NamedCall>& calls) {
+  const power::NamedCall& call = calls.back();
+  // No later run has a random UUID again, so no cell could wait for a word in it.
+  const std::string filter =
+      call.paths.empty() ? "" : file_pattern(with_padded_uuids(call.paths.back()));
+  Step step;
+  step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
+  step.kind = StepKind::BeforeCall;
+  step.via = part;
+  step.senders = {part};
+  step.occurrence = static_cast<std::uint32_t>(std::ranges::count_if(
+      calls, [&](const auto& one) { return one.name == call.name && one.matches(filter); }));
+  return step;
+}
+
+// A crash during a repair can destroy what the first crash left intact. Once the part is ready, its
+// usual calls belong to operations.
+Status read_restart_calls(const std::string& run_dir, const Observation& observation,
+                          const std::vector<record::FaultLine>& faults,
+                          std::vector<ProvokedStep>& out) {
+  const std::string path = run_dir + "/" + record::kPartsRecord.path;
+  if (!files::record_exists(path)) return {};
+  std::map<const record::FaultLine*, std::vector<power::NamedCall>> processes;
+  return for_each_line(path, [&](record::FieldReader& line) {
+    record::PartLine seen{.kind = line.read<record::StateLineHead>().kind};
+    if (seen.kind != record::PartLine::kRestartCall) return;
+    seen.fields(line);
+    const auto restart = std::find_if(faults.rbegin(), faults.rend(), [&seen](const auto& fault) {
+      return fault.victim == seen.part && fault.restarted_us && fault.sent_us <= seen.at_us;
+    });
+    if (restart == faults.rend()) return;
+    power::NamedCall& call = processes[&*restart].emplace_back();
+    call.name = seen.point;
+    for (const std::string_view name : {seen.from, seen.subject}) {
+      if (!name.empty()) call.paths.emplace_back(name);
+    }
+    const bool repairs = !seen.removed.empty() || !seen.emptied.empty() ||
+                         !seen.shortened.empty() || !seen.overwritten.empty() ||
+                         !seen.leaves_subject.empty();
+    const bool is_ready = seen.at_us > restart->ready_us.value_or(0);
+    if (is_ready && is_usual_call(observation, seen.part, call) && !repairs) return;
+    const Step step = step_of_call(std::string(seen.part), processes[&*restart]);
+    if (step.occurrence == 0 || step.occurrence > kMostPassesOfCall) return;
+    const auto same = std::ranges::find(out, step, &ProvokedStep::step);
+    ProvokedStep& one = same != out.end() ? *same : out.emplace_back(ProvokedStep{step, {}});
+    if (repairs && !std::exchange(one.follows_repair, true)) one.rules.clear();
+    if (repairs == one.follows_repair) one.rules.insert(restart->rule);
+  });
+}
+
 }  // namespace
 
 Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
@@ -164,7 +230,10 @@ Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
           reader.take(message, fault->rule);
       });
   if (!read) return read.error();
-  return reader.steps();
+  std::vector<ProvokedStep> out = reader.steps();
+  if (const Status calls = read_restart_calls(run_dir, observation, *faults, out); !calls)
+    return calls.error();
+  return out;
 }
 
 }  // namespace roulette::chaos::explore

@@ -2,7 +2,8 @@
 // a recovery, a failover or a fee bump.
 //
 // Invariant: such a call is left out only if it changes nothing and belongs to no operation, or if
-// the tool may have made it.
+// the tool may have made it. Of a restarted process's syncs and renames, only the first few of each
+// kind of file are read.
 #pragma once
 
 #include <cstddef>
@@ -19,6 +20,7 @@ struct ProvokedStep {
   // is the commit, `after` that write.
   Step step;
   std::set<std::size_t> rules;  // the indexes of the faults that it followed
+  bool follows_repair = false;  // its process had just changed a file of an earlier process
 };
 
 struct TapUses {

@@ -1,5 +1,5 @@
 // The messages that a restarted part's recovery passed: see read_recovery() in observation.h.
-// The run has passed, so the judge has checked the lines of these files.
+// The judge has checked the lines of these files.
 #include <algorithm>
 #include <limits>
 #include <map>
@@ -84,7 +84,6 @@ Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t 
       first.carries = first.carries || pass.own;
       continue;
     }
-    if (steps.size() == kMostRecoveryPoints) continue;
     seen.emplace(pass.point, steps.size());
     Step& step = steps.emplace_back();
     step.access = pass.access;

@@ -20,6 +20,7 @@ std::string kind_label(const std::string& kind) {
 
 std::string fault_label(const CellRules& rules) {
   std::string first = kind_label(kind_of(rules));
+  if (is_wear(rules)) return first + " " + std::to_string(rules.size()) + " times";
   if (!rules.back().during_recovery) return first;
   for (std::size_t i = 1; i + 1 < rules.size(); ++i) {
     if (rules[i].during_recovery) first += "+" + kind_label(kind_of(rules[i]));
@@ -186,6 +187,8 @@ CellTarget stored_victim(const Cell& cell) {
 
 std::string label_defect(const Cell& cell) {
   const record::CellResult& stated = cell.result;
+  if (cell.tier == Tier::Search && !ends_at_provoked_call(cell.rules))
+    return "a pass needs it, so it cannot belong to the search";
   if (cell.rules.empty()) return stated.point == kMissingRow ? "" : "it has a point, but no faults";
   if (cell.rules.front().during_recovery) return "it begins with the second fault of another cell";
   if (is_scenario(cell.rules)) return scenario_defect(cell);

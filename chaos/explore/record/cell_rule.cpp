@@ -33,10 +33,20 @@ bool has_fault_in_recovery(const CellRules& rules) {
   return std::ranges::any_of(rules, &CellRule::during_recovery);
 }
 
+bool ends_at_provoked_call(const CellRules& rules) {
+  return !rules.empty() && rules.back().during_recovery && rules.back().trigger;
+}
+
+bool is_wear(const CellRules& rules) {
+  return rules.size() > 1 && rules.front().trigger &&
+         std::ranges::count(rules, rules.front()) == std::ssize(rules);
+}
+
 bool hits(const CellRule& rule, const CellTarget& victim) {
-  return rule.target == victim ||
-         (victim.kind == TargetKind::Part && rule.target.kind == TargetKind::Sender &&
-          rule.among.size() == 1 && rule.among.front() == victim.name);
+  const bool is_party =
+      rule.target.kind == TargetKind::Sender || rule.target.kind == TargetKind::Receiver;
+  return rule.target == victim || (victim.kind == TargetKind::Part && is_party &&
+                                   rule.among.size() == 1 && rule.among.front() == victim.name);
 }
 
 std::uint64_t duration_ms(const CellRule& rule) {

@@ -92,7 +92,12 @@ inline constexpr char kRollingRestart[] = "rolling-restart";
 // without rules.
 [[nodiscard]] std::string kind_of(const CellRules& rules);
 [[nodiscard]] bool has_fault_in_recovery(const CellRules& rules);
-// Whether the rule names this victim, or a sender that can only be this part.
+// Whether its last fault is at a call that follows an earlier fault. Only such a cell can belong to
+// the search.
+[[nodiscard]] bool ends_at_provoked_call(const CellRules& rules);
+// One fault several times.
+[[nodiscard]] bool is_wear(const CellRules& rules);
+// Whether the rule names this victim, or a party that can only be this part.
 [[nodiscard]] bool hits(const CellRule& rule, const CellTarget& victim);
 // How long the fault lasts, or its victim stays down.
 [[nodiscard]] std::uint64_t duration_ms(const CellRule& rule);

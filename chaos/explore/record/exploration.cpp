@@ -4,65 +4,16 @@
 #include <algorithm>
 #include <array>
 #include <set>
-#include <span>
 #include <utility>
 
-#include "chaos/experiment/part_plan.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::explore {
 
-namespace {
-
-bool is_closed(const Exploration& exploration) {
-  const std::vector<RunEntry>& runs = exploration.runs;
-  for (std::size_t i = 0; i < runs.size(); ++i) {
-    const bool closes = runs[i].purpose == Purpose::Close && runs[i].verdict == "pass";
-    if (!closes && is_last_of_copy(exploration, i)) return false;
-  }
-  return !runs.empty();
-}
-
-}  // namespace
-
-bool ends_at_recovery_call(const Cell& cell) {
-  if (cell.rules.empty()) return false;
-  const auto restarts = [](const CellRule& rule) {
-    return rule.recover && rule.recover->how != targets::RecoverHow::Continue;
-  };
-  const CellRule& last = cell.rules.back();
-  return last.during_recovery && last.trigger &&
-         std::any_of(cell.rules.begin(), cell.rules.end() - 1, restarts) &&
-         experiment::parse_call_point(last.trigger->point);
-}
-
-bool end_alike(const Cell& one, const Cell& other) {
-  if (one.rules.empty() || other.rules.empty()) return false;
-  const CellRule& last = one.rules.back();
-  const CellRule& its = other.rules.back();
-  return last.during_recovery && its.during_recovery && last.trigger && last.kind == its.kind &&
-         last.trigger == its.trigger && ends_at_recovery_call(one) == ends_at_recovery_call(other);
-}
-
-bool is_excused(const Exploration& exploration, const Cell& cell) {
-  const auto has_held = [&](const Cell& other) {
-    return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
-  };
-  if (cell.result.status != record::CellStatus::Unreachable ||
-      std::ranges::none_of(exploration.cells, has_held))
-    return false;
-  const Observation& seen = exploration.observation;
-  const CellTrigger& trigger = *cell.rules.back().trigger;
-  if (ends_at_recovery_call(cell)) return true;
-  const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
-  return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
-}
-
-bool is_last_of_copy(const Exploration& exploration, std::size_t run) {
-  const auto later = std::span(exploration.runs).subspan(run + 1);
-  return std::ranges::find(later, exploration.runs[run].copy, &RunEntry::copy) == later.end();
+bool Cell::is_open() const {
+  return !has_held() && !has_failed() && attempts < (tier == Tier::Search ? 1 : kMostAttempts);
 }
 
 std::string gap_name_of_run(std::size_t run) {
@@ -74,35 +25,30 @@ bool is_under_way(const Exploration& exploration, std::size_t run) {
   const RunEntry& entry = exploration.runs.at(run);
   if (!exploration.ending.empty() || entry.verdict != "error" || entry.took_s != 0) return false;
   const std::string gap = labelled_gap(gap_name_of_run(run)).result.id;
-  return is_last_of_copy(exploration, run) &&
-         std::ranges::none_of(exploration.cells,
+  return std::ranges::none_of(exploration.cells,
                               [&gap](const Cell& cell) { return cell.result.id == gap; });
 }
 
 bool have_all_held(const Exploration& exploration) {
   std::set<std::pair<std::string, std::string>> passed;  // a run's folder, and one of its cells
   for (const RunEntry& run : exploration.runs) {
-    if (run.verdict != "pass" || run.folder.empty()) continue;
+    if (run.verdict != "pass" && (exploration.older || run.verdict != "inconclusive")) continue;
     for (const std::string& id : run.cells) passed.emplace(run.folder, id);
   }
   const auto has_held = [&](const Cell& cell) {
-    const record::CellResult& result = cell.result;
-    return is_excused(exploration, cell) || (result.status == record::CellStatus::Exercised &&
-                                             passed.contains({result.run_folder, result.id}));
+    return cell.tier == Tier::Search ||
+           (cell.has_held() && passed.contains({cell.result.run_folder, cell.result.id}));
   };
   return !exploration.cells.empty() && std::ranges::all_of(exploration.cells, has_held);
 }
 
 judge::VerdictKind verdict_of(const Exploration& exploration) {
-  const auto has_failed = [](const Cell& cell) {
-    return cell.result.status == record::CellStatus::Failed ||
-           cell.result.status == record::CellStatus::Suspected;
-  };
-  if (!exploration.findings.empty() || std::ranges::any_of(exploration.cells, has_failed) ||
+  if (!exploration.findings.empty() || std::ranges::any_of(exploration.cells, &Cell::has_failed) ||
       std::ranges::count(exploration.runs, "fail", &RunEntry::verdict) > 0)
     return judge::VerdictKind::Fail;
-  const bool passes = exploration.older ? exploration.older->states_pass
-                                        : is_closed(exploration) && have_all_held(exploration);
+  const bool have_ended = std::ranges::count(exploration.runs, 0.0, &RunEntry::took_s) == 0;
+  const bool passes =
+      exploration.older ? exploration.older->states_pass : have_ended && have_all_held(exploration);
   return passes ? judge::VerdictKind::Pass : judge::VerdictKind::Inconclusive;
 }
 
@@ -138,8 +84,27 @@ std::vector<record::CellResult> results_of(const Exploration& exploration) {
 }
 
 const char* purpose_name(Purpose purpose) {
-  constexpr std::array kNames{"observe", "cells", "repeat", "shrink", "close", "survey"};
+  constexpr std::array kNames{"observe", "prepare", "cells", "repeat", "shrink", "close", "survey"};
   return kNames.at(static_cast<std::size_t>(purpose));
+}
+
+const char* tier_name(Tier tier) {
+  constexpr std::array kNames{"absences", "rounds", "messages", "wear", "search", "closing"};
+  return kNames.at(static_cast<std::size_t>(tier));
+}
+
+std::vector<std::string> ids_of(const Exploration& exploration, const CellList& cells) {
+  std::vector<std::string> out;
+  for (const std::size_t i : cells) out.push_back(exploration.cells[i].result.id);
+  return out;
+}
+
+CellList closing_cells(const Exploration& exploration) {
+  CellList out;
+  for (std::size_t i = 0; i < exploration.cells.size(); ++i) {
+    if (exploration.cells[i].tier == Tier::Closing) out.push_back(i);
+  }
+  return out;
 }
 
 CellList cells_named(const Exploration& exploration, const std::vector<std::string>& ids) {

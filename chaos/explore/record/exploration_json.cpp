@@ -1,6 +1,7 @@
 // explore.json, in both directions. One list of members per struct serves writing and reading.
 //
-// Invariant: reading accepts no missing or unknown key, and no path that leaves the folder.
+// Invariant: reading accepts no path that leaves the folder. It accepts a missing or an unknown key
+// only in a file of an earlier version.
 #include <algorithm>
 #include <array>
 #include <limits>
@@ -22,7 +23,6 @@ namespace {
 constexpr char kExplorationFormat[] = "roulette-exploration";
 constexpr std::size_t kMostListItems = 20000;
 constexpr double kMostTime = 1e12;
-constexpr std::uint32_t kHighestCopy = 16;  // the limit of --copies
 
 // ---- rules ----
 
@@ -128,7 +128,7 @@ concept OptionalMember = requires(T member) {
   member.has_value();
 };
 
-void members(MaybeConst<Cell> auto& cell, std::uint64_t version, auto& member) {
+void members(MaybeConst<Cell> auto& cell, auto& member) {
   member("id", cell.result.id);
   member("point", cell.result.point);
   member("fault", cell.result.fault);
@@ -146,21 +146,11 @@ void members(MaybeConst<Cell> auto& cell, std::uint64_t version, auto& member) {
   member("danger", cell.danger);
   member("cost_ms", cell.cost_ms);
   member("attempts", cell.attempts);
-  if (version >= 3) member("waited_ms", cell.waited_ms);
-  if (version >= 4) member("surveyed", cell.surveyed);
+  member("tier", cell.tier);
+  member("extends_plan", cell.extends_plan);
 }
 
-void members(MaybeConst<TimeSpent> auto& spent, std::uint64_t /*version*/, auto& member) {
-  member("points_s", spent.points_s);
-  member("faults_s", spent.faults_s);
-  member("restarts_s", spent.restarts_s);
-  member("stalls_s", spent.stalls_s);
-  member("between_s", spent.between_s);
-  member("watch_s", spent.watch_s);
-  member("longest_stall_s", spent.longest_stall_s);
-}
-
-void members(MaybeConst<RunEntry> auto& run, std::uint64_t version, auto& member) {
+void members(MaybeConst<RunEntry> auto& run, auto& member) {
   member("folder", run.folder);
   member("purpose", run.purpose);
   member("cells", run.cells);
@@ -168,12 +158,13 @@ void members(MaybeConst<RunEntry> auto& run, std::uint64_t version, auto& member
   member("summary", run.summary);
   member("started_s", run.started_s);
   member("took_s", run.took_s);
-  if (version >= 3) member("spent", run.spent);
-  if (version >= 3) member("copy", run.copy);
-  if (version >= 7) member("failed_early", run.failed_early);
+  member("cells_s", run.cells_s);
+  member("estimated_s", run.estimated_s);
+  member("copy", run.copy);
+  member("failed_early", run.failed_early);
 }
 
-void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version, auto& member) {
+void members(MaybeConst<ExplorationFinding> auto& finding, auto& member) {
   member("invariant", finding.invariant);
   member("code", finding.code);
   member("text", finding.text);
@@ -183,42 +174,48 @@ void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version
   member("repeated_run", finding.repeated_run);
   member("reproduction", finding.reproduction);
   member("after_s", finding.after_s);
-  if (version < 3) return;
+  member("history", finding.history);
   member("mechanism", finding.mechanism);
   member("decisive_step", finding.decisive_step);
   member("also_runs", finding.also_runs);
   member("also_cells", finding.also_cells);
 }
 
-void members(MaybeConst<Exploration> auto& exploration, std::uint64_t version, auto& member) {
+void members(MaybeConst<Exploration> auto& exploration, auto& member) {
   member("id", exploration.id);
   member("title", exploration.title);
   member("experiment_sha256", exploration.experiment_sha256);
   member("programs_sha256", exploration.programs_sha256);
   member("seed", exploration.seed);
   member("used_s", exploration.used_s);
-  if (version >= 3) member("left_s", exploration.left_s);
+  member("left_s", exploration.left_s);
   member("ending", exploration.ending);
   member("findings", exploration.findings);
   member("runs", exploration.runs);
   member("rows", exploration.rows);
   member("cells", exploration.cells);
   member("not_planned", exploration.not_planned);
-  if (version >= 3) member("skipped", exploration.skipped);
-  if (version >= 3) member("untested", exploration.untested);
-  if (version >= 3) member("unapproved", exploration.unapproved);
-  if (version >= 3) member("spared_parts", exploration.spared_parts);
-  if (version >= 3) member("waivers", exploration.waivers);
-  if (version >= 6) member("untried_recoveries", exploration.untried_recoveries);
-  if (version >= 12) member("untried_takeovers", exploration.untried_takeovers);
+  member("skipped", exploration.skipped);
+  member("untested", exploration.untested);
+  member("spared_parts", exploration.spared_parts);
+  member("waivers", exploration.waivers);
   member("observation", exploration.observation);
+}
+
+template <class Enum>
+std::vector<std::string> names_up_to(Enum last, const char* (*name_of)(Enum)) {
+  std::vector<std::string> out;
+  for (int i = 0; i <= static_cast<int>(last); ++i) out.emplace_back(name_of(static_cast<Enum>(i)));
+  return out;
 }
 
 // The stored names of an enumeration, in the order of its values.
 std::vector<std::string> stored_names(Purpose /*tag*/) {
-  return {purpose_name(Purpose::Observe), purpose_name(Purpose::Cells),
-          purpose_name(Purpose::Repeat),  purpose_name(Purpose::Shrink),
-          purpose_name(Purpose::Close),   purpose_name(Purpose::Survey)};
+  return names_up_to(Purpose::Survey, purpose_name);
+}
+
+std::vector<std::string> stored_names(Tier /*tag*/) {
+  return names_up_to(Tier::Closing, tier_name);
 }
 
 std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
@@ -233,7 +230,7 @@ std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
 // ---- writing ----
 
 template <class T>
-ordered_json stored(const T& value, std::uint64_t version) {
+ordered_json stored(const T& value) {
   using Json = ordered_json;
   if constexpr (std::is_enum_v<T>) {
     return stored_names(value).at(static_cast<std::size_t>(value));
@@ -245,17 +242,17 @@ ordered_json stored(const T& value, std::uint64_t version) {
     return Json::parse(json_line(observation_json(value)));
   } else if constexpr (requires { value.size(); }) {
     Json out = Json::array();
-    for (const auto& item : value) out.push_back(stored(item, version));
+    for (const auto& item : value) out.push_back(stored(item));
     return out;
   } else {
     Json out = Json::object();
     const auto member = [&](const char* key, const auto& one) {
       if constexpr (!OptionalMember<decltype(one)>)
-        out[key] = stored(one, version);
+        out[key] = stored(one);
       else if (one)
-        out[key] = stored(*one, version);
+        out[key] = stored(*one);
     };
-    members(value, version, member);
+    members(value, member);
     return out;
   }
 }
@@ -290,30 +287,30 @@ void load_number(const json& from, const std::string& where, T& value) {
 }
 
 template <class T>
-void load(const json& from, const std::string& where, std::uint64_t version, T& value);
+void load(const json& from, const std::string& where, bool is_older, T& value);
 
 template <class T>
-void load_object(const json& from, const std::string& where, std::uint64_t version, T& value) {
+void load_object(const json& from, const std::string& where, bool is_older, T& value) {
   require(from.is_object(), where, "must be an object");
   const std::string prefix = where.empty() ? "" : where + ".";
   std::set<std::string> known;
   const auto member = [&](const char* key, auto& one) {
     known.insert(key);
     if constexpr (OptionalMember<decltype(one)>) {
-      if (from.contains(key)) load(from.at(key), prefix + key, version, one.emplace());
-    } else {
+      if (from.contains(key)) load(from.at(key), prefix + key, is_older, one.emplace());
+    } else if (!is_older || from.contains(key)) {
       require(from.contains(key), prefix + key, "is missing");
-      load(from.at(key), prefix + key, version, one);
+      load(from.at(key), prefix + key, is_older, one);
     }
   };
-  members(value, version, member);
+  members(value, member);
   for (auto it = from.begin(); it != from.end(); ++it)
-    if (!known.contains(it.key()))
+    if (!is_older && !known.contains(it.key()))
       throw Defect{prefix + quoted_line(it.key()), "is not a known key"};
 }
 
 template <class T>
-void load(const json& from, const std::string& where, std::uint64_t version, T& value) {
+void load(const json& from, const std::string& where, bool is_older, T& value) {
   if constexpr (std::is_enum_v<T>) {
     const std::vector<std::string> names = stored_names(value);
     const auto found = std::ranges::find(names, from.is_string() ? from.get<std::string>() : "");
@@ -338,9 +335,9 @@ void load(const json& from, const std::string& where, std::uint64_t version, T& 
             "must be a list of at most " + counted(kMostListItems, "item"));
     value.resize(from.size());
     for (std::size_t i = 0; i < from.size(); ++i)
-      load(from[i], item_at(where, i), version, value[i]);
+      load(from[i], item_at(where, i), is_older, value[i]);
   } else {
-    load_object(from, where, version, value);
+    load_object(from, where, is_older, value);
   }
 }
 
@@ -379,11 +376,7 @@ NameSet check_runs(const std::vector<RunEntry>& runs, const NameSet& cells) {
     require(verdicts.contains(runs[i].verdict), where + ".verdict",
             "must be one of " + joined(verdicts, ", "));
     check_cell_ids(runs[i].cells, cells, where + ".cells");
-    const std::uint32_t copy = runs[i].copy.value_or(1);
-    require(copy >= 1 && copy <= kHighestCopy, where + ".copy",
-            "must be 1 to " + std::to_string(kHighestCopy));
-    require(runs[i].copy.has_value() == runs.front().copy.has_value(), where + ".copy",
-            "must be given for all runs or for none");
+    require(runs[i].copy != 0U, where + ".copy", "must be at least 1");
   }
   return folders;
 }
@@ -411,6 +404,25 @@ void check_references(const Exploration& exploration) {
   }
 }
 
+// Earlier versions had their own lists for some of what a pass leaves out, and excused some cells
+// that belong to the search today.
+void migrate(const json& from, Exploration& out) {
+  constexpr std::array kUntested{
+      std::pair{"unapproved", "kinds of fault NOT APPROVED: "},
+      std::pair{"untried_recoveries", "some system calls not tested in the recovery of "},
+      std::pair{"untried_takeovers", "a takeover not tested at "}};
+  for (const auto& [key, words] : kUntested) {
+    std::vector<std::string> names;
+    if (from.contains(key)) load(from.at(key), key, true, names);
+    if (!names.empty())
+      out.untested += (out.untested.empty() ? "" : "; ") + (words + first_points(names));
+  }
+  for (Cell& cell : out.cells) {
+    if (cell.result.status == record::CellStatus::Unreachable && ends_at_provoked_call(cell.rules))
+      cell.tier = Tier::Search;
+  }
+}
+
 Exploration load_exploration(const std::string& text) {
   require(text.size() <= kMostExplorationBytes, "the file",
           "is larger than " + counted(kMostExplorationBytes, "byte"));
@@ -426,8 +438,9 @@ Exploration load_exploration(const std::string& text) {
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;
   out.version = version;
-  if (version < kExplorationVersion) out.older = OlderFormat{stated == "pass"};
-  load(read, "", version, out);
+  if (version < kExplorationVersion) out.older = OlderFormat{stated == "pass", text};
+  load(read, "", out.older.has_value(), out);
+  if (out.older) migrate(read, out);
   for (Cell& cell : out.cells) cell.victim = stored_victim(cell);
   check_references(out);
   const std::string derived = judge::verdict_name(verdict_of(out));
@@ -444,10 +457,11 @@ json rules_json(const CellRules& rules) {
 }
 
 std::string exploration_json(const Exploration& exploration) {
+  if (exploration.older) return exploration.older->text;
   ordered_json out{{"format", kExplorationFormat},
                    {"version", exploration.version},
                    {"verdict", judge::verdict_name(verdict_of(exploration))}};
-  out.update(stored(exploration, exploration.version));
+  out.update(stored(exploration));
   return json_document(out);
 }
 

@@ -50,12 +50,6 @@ std::string waiver_words(const Exploration& exploration) {
   return exploration.waivers.empty() ? "" : "; WAIVED: " + joined(exploration.waivers, ", ");
 }
 
-// A write that is refused there can hide a violation or cause one, and no record shows it.
-std::string copy_words(const Exploration& exploration) {
-  if (exploration.runs.empty() || !exploration.runs.front().copy) return "";
-  return "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed";
-}
-
 // The points that the runs could not offer to the plan.
 std::string unobserved_words(const Exploration& exploration) {
   const Observation& seen = exploration.observation;
@@ -63,18 +57,7 @@ std::string unobserved_words(const Exploration& exploration) {
   if (!seen.not_intercepted.empty())
     out += "; system calls and power loss of " + joined(seen.not_intercepted, ", ") + " not tested";
   if (!seen.rare.empty()) out += "; " + counted(seen.rare.size(), "rare point") + " not tested";
-  if (!exploration.untried_recoveries.empty())
-    out += "; some system calls in the recovery of " +
-           joined(exploration.untried_recoveries, ", ") + " not tested";
-  if (!exploration.untried_takeovers.empty())
-    out +=
-        "; a takeover at " + counted(exploration.untried_takeovers.size(), "point") + " not tested";
   return out;
-}
-
-bool lacks_only_closing_run(const Exploration& exploration) {
-  return !exploration.cells.empty() &&
-         count_cells(results_of(exploration), CellStatus::Exercised) == exploration.cells.size();
 }
 
 std::string repeated_cells_words(const ExplorationFinding& finding) {
@@ -171,16 +154,12 @@ std::string summary_of(const Exploration& exploration) {
   const std::string left_out = skipped_words(exploration.skipped) + untested_words(exploration);
   if (verdict == judge::VerdictKind::Pass) return "No violation was found: " + tally + left_out;
   if (verdict == judge::VerdictKind::Inconclusive)
-    return "No violation was found, but the exploration is incomplete: " + tally +
-           (lacks_only_closing_run(exploration) ? ", and no closing run has passed" : "") +
-           left_out;
+    return "No violation was found, but the exploration is incomplete: " + tally + left_out;
   const std::vector<ExplorationFinding>& findings = exploration.findings;
-  if (findings.empty())
-    return "A run failed, and its cause has not been isolated: " + tally + copy_words(exploration);
+  if (findings.empty()) return "A run failed, and its cause has not been isolated: " + tally;
   const auto once = std::ranges::count(findings, "", &ExplorationFinding::repeated_run);
   return "Found " + counted(findings.size(), "violation") +
-         (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally +
-         copy_words(exploration);
+         (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally;
 }
 
 std::string skipped_words(const std::vector<std::string>& kinds) {
@@ -190,11 +169,9 @@ std::string skipped_words(const std::vector<std::string>& kinds) {
 
 std::string untested_words(const Exploration& exploration) {
   std::string out;
-  if (!exploration.unapproved.empty())
-    out += "; kinds of fault NOT APPROVED: " + joined(exploration.unapproved, ", ");
   if (!exploration.spared_parts.empty())
     out += "; parts NOT HIT: " + joined(exploration.spared_parts, ", ");
-  out += waiver_words(exploration) + copy_words(exploration) + unobserved_words(exploration);
+  out += waiver_words(exploration) + unobserved_words(exploration);
   return exploration.untested.empty() ? out : out + "; " + exploration.untested;
 }
 
@@ -206,44 +183,6 @@ std::string effort_of(const Exploration& exploration) {
                                : " The rest takes about " + duration_text(exploration.left_s) + ".";
   if (exploration.ending.empty()) return used + " so far." + left;
   return used + ". Ended: " + as_sentence(exploration.ending) + left;
-}
-
-std::vector<std::string> time_uses_of(const Exploration& exploration) {
-  constexpr double kLeastShare = 0.03;
-  std::map<std::string, double> seconds;
-  bool is_measured = false;
-  for (const RunEntry& run : exploration.runs) {
-    const TimeSpent& spent = run.spent;
-    is_measured = is_measured || spent.cells_s() > 0;
-    if (run.purpose == Purpose::Survey) {
-      seconds["the survey"] += run.took_s;
-      continue;
-    }
-    if (run.purpose != Purpose::Cells) {
-      seconds[is_repetition(run.purpose) ? "repeating findings"
-                                         : "the observing and the closing run"] += run.took_s;
-      continue;
-    }
-    seconds["until a point was reached: the service's polls and batch timers"] += spent.points_s;
-    seconds["faults and downtimes: `explore.pause_ms`, and a quorum's `outage_ms`"] +=
-        spent.faults_s;
-    seconds["restarts: the start-up of the parts"] += spent.restarts_s;
-    seconds["until an operation succeeded again: leases, retry intervals and polls"] +=
-        spent.stalls_s;
-    seconds["between cells: leases of stalled operations, and the workload's hold"] +=
-        spent.between_s;
-    seconds["the watch at the end of each run: the workload's hold and deadline"] += spent.watch_s;
-    seconds["starting and stopping the system"] += run.took_s - spent.cells_s() - spent.watch_s;
-  }
-  if (!is_measured) return {};
-  std::vector<std::pair<std::string, double>> uses(seconds.begin(), seconds.end());
-  std::ranges::stable_sort(uses, {}, [](const auto& use) { return -use.second; });
-  std::vector<std::string> out;
-  for (const auto& [what, time_s] : uses) {
-    if (time_s >= std::max(1.0, kLeastShare * exploration.used_s))
-      out.push_back(duration_text(time_s) + ", " + what);
-  }
-  return out;
 }
 
 std::string as_sentence(const std::string& text) {

@@ -42,8 +42,6 @@ struct Grid {
 [[nodiscard]] std::string untested_words(const Exploration& exploration);
 // The runs and time that it took, why it ended, and the time that is left.
 [[nodiscard]] std::string effort_of(const Exploration& exploration);
-// What took most of the time, the longest first, each with the timers that decide it.
-[[nodiscard]] std::vector<std::string> time_uses_of(const Exploration& exploration);
 // With a period at its end.
 [[nodiscard]] std::string as_sentence(const std::string& text);
 // With hashes and addresses cut to their first characters. The records have them in full.

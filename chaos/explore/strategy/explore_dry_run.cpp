@@ -51,7 +51,7 @@ experiment::SystemPlan with_explored_needs(const experiment::Experiment& explore
 
 Status explore_dry_run(const experiment::Experiment& explored,
                        const experiment::ExploreScope& scope, const ExploreOptions& options) {
-  const Status copies = options.copies ? check_copies(explored, scope, *options.copies) : Status{};
+  const Status copies = options.copies.value_or(0) > 0 ? check_copies(explored, scope) : Status{};
   const bool has_own_folder = !options.out_dir.empty();
   return targets::both(
       copies, engine::dry_run_with_needs(explored, with_explored_needs(explored, scope),

@@ -2,9 +2,7 @@
 #include "chaos/explore/strategy/explore_folder.h"
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
-#include <iterator>
 #include <optional>
 #include <set>
 #include <utility>
@@ -15,12 +13,10 @@
 #include "chaos/engine/strategy/strategy.h"
 #include "chaos/experiment/masked_file.h"
 #include "chaos/experiment/yaml_input.h"
-#include "chaos/explore/closing.h"
+#include "chaos/explore/findings.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/record/stored_strength.h"
-#include "chaos/explore/search.h"
-#include "chaos/judge/stated_verdict.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/utf8.h"
 #include "common/crypto/hash.h"
@@ -34,7 +30,6 @@ namespace fs = std::filesystem;
 constexpr std::size_t kMostStemBytes = 100;
 constexpr char kOlderRelease[] =
     "an earlier release began it. It is unchanged, and can still be explained and bundled";
-constexpr char kStackFile[] = "stack";  // has the Stack::data_identity() of its runs
 
 Exploration new_exploration(const experiment::Experiment& explored) {
   Exploration out;
@@ -56,43 +51,13 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   if (old.seed != wanted.seed) return "it has another seed";
   if (old.programs_sha256 != wanted.programs_sha256) return "a part's program has changed";
   if (old.older) return kOlderRelease;
-  if (finding_to_repeat(old) != nullptr) return "";
+  if (next_repetition(old, options.keep_going)) return "";
   if (has_reproduction(old) && !options.keep_going)
     return "it ended with a finding, and --keep-going was not given";
-  if (!old.findings.empty() && old.findings.back().cells.empty()) return "it fails without a fault";
+  if (fails_without_faults(old)) return "it fails without a fault";
   if (old.cells.empty()) return "it did not get as far as a plan";
   if (options.observe) return "--observe was given";
-  return std::ranges::any_of(old.cells, is_open) || needs_closing_run(old) ? "" : "it is complete";
-}
-
-// Releases with other rules have written the same version of explore.json.
-bool has_runs_of_older_rules(const Exploration& old, const fs::path& folder) {
-  return std::ranges::any_of(old.runs, [&folder](const RunEntry& run) {
-    std::ifstream file(folder / run.folder / "verdict.json");
-    const auto stated = judge::read_stated(std::string(std::istreambuf_iterator<char>(file), {}));
-    return stated && stated->rules < judge::kCurrentRules;
-  });
-}
-
-// Every system that has had faults needs its later runs, which may show the damage.
-std::string why_other_copies(const Exploration& old, const fs::path& folder,
-                             const ExploreOptions& options) {
-  const std::uint32_t used = copies_used(old);
-  if (used == 0) return options.copies ? "it ran without --copies" : "";
-  if (options.copies.value_or(0) < used) return "it needs --copies " + std::to_string(used);
-  std::error_code error;
-  return fs::exists(folder / kCopiesFolder, error) ? "" : "the data of its copies was deleted";
-}
-
-Result<std::string> stack_identity(const experiment::Experiment& explored) {
-  return explored.stack ? explored.stack->data_identity() : std::string();
-}
-
-// Later runs could not show what the earlier faults did to data that is gone.
-std::string why_other_stack(const fs::path& folder, const std::string& identity) {
-  std::string recorded;
-  std::getline(std::ifstream(folder / kStackFile), recorded);
-  return recorded == identity ? "" : "its stack was removed, or is not the same any more";
+  return std::ranges::any_of(old.cells, &Cell::is_open) ? "" : "it is complete";
 }
 
 struct EarlierExplorations {
@@ -156,12 +121,6 @@ Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration
   Status stored = engine::store_experiment(*path, explored.text);
   if (stored) stored = keep_mask_key(*path / experiment::kMaskKeyFile);
   if (!stored) return Error{ErrorKind::Preflight, stored.error().message};
-  const Result<std::string> stack = stack_identity(explored);
-  if (!stack) return stack.error();
-  if (const Status kept =
-          stack->empty() ? Status{} : engine::write_files(*path, {{kStackFile, *stack}});
-      !kept)
-    return Error{ErrorKind::Preflight, kept.error().message};
   return ExploreFolder{*path, std::move(lock).value(), std::move(exploration)};
 }
 
@@ -172,36 +131,10 @@ Result<ExploreFolder> announced_as_new(Result<ExploreFolder> created, const std:
 
 }  // namespace
 
-const ExplorationFinding* finding_to_repeat(const Exploration& exploration) {
-  if (exploration.findings.empty()) return nullptr;
-  const ExplorationFinding& newest = exploration.findings.back();
-  const auto first = std::ranges::find(exploration.runs, newest.first_run, &RunEntry::folder);
-  const auto is_repeat = [](const RunEntry& run) {
-    return run.purpose == Purpose::Repeat && (run.verdict == "pass" || run.verdict == "fail");
-  };
-  if (first == exploration.runs.end() || !newest.repeated_run.empty()) return nullptr;
-  const auto repeat = std::find_if(first, exploration.runs.end(), is_repeat);
-  if (repeat == exploration.runs.end()) return &newest;
-  // A failure that did not count needs a second run: see repeats() in search_findings.cpp.
-  const bool is_only = std::count_if(first, exploration.runs.end(), is_repeat) == 1;
-  return is_only && repeat->verdict == "fail" ? &newest : nullptr;
-}
-
 bool can_be_continued(const Exploration& exploration, ExploreOptions options) {
   options.fresh = options.observe = false;
   return !exploration.programs_sha256.empty() &&
          why_not_continued(exploration, exploration, options).empty();
-}
-
-std::uint32_t copies_used(const Exploration& exploration) {
-  std::uint32_t out = 0;
-  for (const RunEntry& run : exploration.runs) out = std::max(out, run.copy.value_or(0));
-  return out;
-}
-
-bool has_reproduction(const Exploration& exploration) {
-  return std::ranges::any_of(exploration.findings,
-                             [](const auto& finding) { return !finding.repeated_run.empty(); });
 }
 
 Status ExploreFolder::save() const {
@@ -239,11 +172,10 @@ Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored
   Result<Exploration> old = read_exploration(*path);
   if (!old) return old.error();
   std::string why = why_not_continued(*old, wanted, options);
-  if (why.empty() && has_runs_of_older_rules(*old, *path)) why = kOlderRelease;
-  if (why.empty()) why = why_other_copies(*old, *path, options);
-  const Result<std::string> stack = stack_identity(explored);
-  if (!stack) return stack.error();
-  if (why.empty()) why = why_other_stack(*path, *stack);
+  // Its next runs would be compared with those on data that is gone.
+  if (why.empty() && explored.stack && explored.stack->is_started_by_tool() &&
+      std::ranges::any_of(old->runs, [](const RunEntry& run) { return !run.copy; }))
+    why = "it ran on a stack that has been removed since";
   if (why.empty()) {
     std::cerr << "continuing the exploration in " << path->string()
               << " (--fresh starts a new one)\n";

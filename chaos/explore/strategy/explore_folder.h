@@ -30,13 +30,7 @@ struct ExploreFolder {
 [[nodiscard]] Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored,
                                                         const ExploreOptions& options);
 
-// The highest number of a copy that has had a run; 0 if the runs were on the original.
-[[nodiscard]] std::uint32_t copies_used(const Exploration& exploration);
 // By a later call with these options, but without --fresh and --observe.
 [[nodiscard]] bool can_be_continued(const Exploration& exploration, ExploreOptions options);
-[[nodiscard]] bool has_reproduction(const Exploration& exploration);
-// The newest finding, if no run has tried to repeat it yet, or one has and needs a second. Null
-// otherwise.
-[[nodiscard]] const ExplorationFinding* finding_to_repeat(const Exploration& exploration);
 
 }  // namespace roulette::chaos::explore

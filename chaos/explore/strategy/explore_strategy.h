@@ -1,5 +1,5 @@
-// `roulette explore`: observes a user's system, plans cells from what it saw, and tries them in as
-// few runs as possible until one does harm, all are proven, or the time is used up.
+// `roulette explore`: observes a user's system, plans cells from what it saw, and tries them on
+// many copies at once until one does harm, all have held, or the time is used up.
 //
 // Invariant: explore.json is written before and after every run, so whatever ends the command, a
 // later call knows what was decided.
@@ -21,7 +21,7 @@ struct ExploreOptions : engine::RunOptions {
   std::string out_dir;  // empty: a folder under `runs_dir`
   std::string junit;    // a second place for junit.xml
   std::optional<double> minutes;
-  std::optional<std::uint32_t> copies;  // nothing: the runs use the system's own data
+  std::optional<std::uint32_t> copies;  // at most, at once; 0: none; nothing: as many as fit
   bool keep_going = false;              // after a finding
   bool fresh = false;                   // do not continue an earlier exploration
   bool observe = false;                 // stop after the plan

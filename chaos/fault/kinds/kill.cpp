@@ -9,6 +9,7 @@ namespace roulette::chaos::fault {
 namespace {
 
 constexpr char kKill[] = "SIGKILL";
+constexpr std::uint32_t kDeadForLong = explore::kAtEffect + 10;
 
 class Kill final : public FaultKind {
  public:
@@ -43,6 +44,15 @@ std::optional<explore::CellDraft> kill_cell(const explore::PlanContext& context,
                                             const explore::Situation& at) {
   using explore::Site;
   switch (at.site) {
+    case Site::Absence: {
+      const auto stays_down = [&at](const explore::ExploredPart& part) {
+        return part.can_stay_down || part.name != at.victim.name;
+      };
+      if (!std::ranges::all_of(context.topology.parts, stays_down)) return std::nullopt;
+      return explore::restart_cell(at, kDeadForLong);
+    }
+    case Site::Round:
+      return explore::restart_cell(at, explore::kAtEffect - (at.place.is_effect ? 0 : 1));
     case Site::Sender:
       return explore::restart_cell(at, explore::quick_danger(at.place));
     case Site::Receiver:
@@ -69,11 +79,11 @@ std::optional<explore::CellDraft> kill_cell(const explore::PlanContext& context,
 void register_kill(experiment::Registry& registry) {
   using enum explore::Site;
   add_fault(registry, std::make_shared<Kill>(), kKillWording);
-  add_cells(registry,
-            {kKill,
-             {Sender, Receiver, Dependency, AnyTime, Bystander, Recovery, ProvokedSender, Role},
-             kill_cell,
-             explore::KindRole::Crash});
+  add_cells(registry, {kKill,
+                       {Absence, Round, Sender, Receiver, Dependency, AnyTime, Bystander, Recovery,
+                        ProvokedSender, Role},
+                       kill_cell,
+                       explore::KindRole::Crash});
 }
 
 }  // namespace roulette::chaos::fault

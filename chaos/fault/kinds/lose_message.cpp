@@ -8,6 +8,9 @@
 namespace roulette::chaos::fault {
 namespace {
 
+// A leak shows only after many faults. Each needs an operation, so a slow service gets fewer.
+constexpr std::uint32_t kMostLosses = 30, kFewestLosses = 5, kMostWearMs = 240'000;
+
 // Both sides share a column of the grid, where the row says which side it is.
 class LoseMessage final : public HeldMessageFault {
  public:
@@ -40,6 +43,12 @@ class LoseMessage final : public HeldMessageFault {
 
 std::optional<explore::CellDraft> lose_cell(const explore::PlanContext& context,
                                             const explore::Situation& at) {
+  if (at.site == explore::Site::Wear) {
+    const std::uint32_t each_ms = explore::kRestartEstimateMs + effect_ms(context.observation);
+    const std::uint32_t times = std::clamp(kMostWearMs / each_ms, kFewestLosses, kMostLosses);
+    return explore::CellDraft{explore::CellRules(times, at.aim), explore::kAtPromise,
+                              times * effect_ms(context.observation)};
+  }
   if (at.site == explore::Site::Request && at.place.step->access == record::Access::Uncommitted)
     return explore::CellDraft{{at.aim}, explore::kOnceEach};  // it breaks a transaction
   if (at.first == nullptr) return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - 1};
@@ -64,7 +73,8 @@ void register_lose_message(experiment::Registry& registry) {
            {explore::Site::Request, explore::Site::ProvokedRequest});
   add_loss(registry, "answer",
            "Drop the answer and its connection: the work is done, unknown to the client.",
-           {explore::Site::Answer, explore::Site::Recovery, explore::Site::ProvokedAnswer});
+           {explore::Site::Answer, explore::Site::Recovery, explore::Site::ProvokedAnswer,
+            explore::Site::Wear});
 }
 
 }  // namespace roulette::chaos::fault

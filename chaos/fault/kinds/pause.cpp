@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "chaos/explore/takeover_steps.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/kinds/irreversible_steps.h"
 #include "chaos/fault/kinds/registration.h"
@@ -150,7 +149,8 @@ constexpr judge::Wording kPauseWording[] = {
 // Nothing where the pause must have its full length: after the effect, no takeover can be seen,
 // and while a request is being accepted, it is the client's timeout that has to pass.
 std::optional<std::uint32_t> takeover_after_ms(const explore::PlanContext& context,
-                                               const explore::FaultPlace& place) {
+                                               const explore::Situation& at) {
+  const explore::FaultPlace& place = at.place;
   const std::vector<const explore::Step*> effects = irreversible_steps(context.observation);
   if (context.workload.operation.effect != explore::Effect::LaterCall || effects.empty() ||
       !place.waits_to_effect || place.is_effect)
@@ -159,7 +159,7 @@ std::optional<std::uint32_t> takeover_after_ms(const explore::PlanContext& conte
   const std::uint32_t accepted_ms = context.observation.accepted_ms;
   if (place.step->at_ms <= accepted_ms && accepted_ms < effect_ms) return std::nullopt;
   const std::uint32_t out = 2 * effect_ms + kStallMarginMs;
-  return out < context.scope.pause_ms ? std::optional(out) : std::nullopt;
+  return out < at.length_ms ? std::optional(out) : std::nullopt;
 }
 
 // A sender that is paused at its request has sent it, so one pause for each call is enough.
@@ -170,19 +170,13 @@ std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context
   if (const auto waits = at.place.waits_to_effect; waits && *waits <= kNearWaits)
     danger =
         kPauseNearEffect - 2 * *waits + (*waits > 0 && !context.workload.quorum ? kStaleEffect : 0);
-  if (at.site == explore::Site::AnyTime)
-    danger = context.workload.quorum ? explore::kOnceEach : explore::kUnlikely;
-  if (at.site == explore::Site::Role) danger = explore::kOnceEach;
-  // A spare member or instance may send nothing. Then only this pause can outlast a slow failover.
-  const std::uint32_t least_ms =
-      at.site == explore::Site::Wait
-          ? 0
-          : std::max(context.scope.takeover_pause_within(at.length_ms),
-                     explore::spare_instance_pause_ms(context, at.victim.name));
-  explore::CellRule pause = explore::signal_rule(at.aim, targets::RecoverHow::Continue,
-                                                 std::max(context.scope.pause_ms, least_ms));
-  if (const auto ms = takeover_after_ms(context, at.place))
-    pause.parameters[kTakeoverAfterMs] = *ms;
+  if (at.site != explore::Site::Wait) danger = explore::kOnceEach;
+  const std::uint32_t length_ms = at.site == explore::Site::Role
+                                      ? std::max(context.scope.pause_ms, at.length_ms)
+                                      : at.length_ms;
+  explore::CellRule pause = explore::signal_rule(at.aim, targets::RecoverHow::Continue, length_ms);
+  const auto ms = takeover_after_ms(context, at);
+  if (ms && at.site == explore::Site::Wait) pause.parameters[kTakeoverAfterMs] = *ms;
   return explore::CellDraft{{pause}, danger};
 }
 
@@ -192,7 +186,7 @@ void register_pause(experiment::Registry& registry) {
   add_fault(registry, std::make_shared<Pause>(), kPauseWording);
   add_cells(
       registry,
-      {kPause, {explore::Site::Wait, explore::Site::AnyTime, explore::Site::Role}, pause_cell});
+      {kPause, {explore::Site::Wait, explore::Site::Absence, explore::Site::Role}, pause_cell});
 }
 
 }  // namespace roulette::chaos::fault

@@ -569,7 +569,7 @@ class PodControl final : public PartControl,
                          what + (once_paused_.contains(id)
                                      ? " during or after a pause: if its liveness probe did that, "
                                        "relax the probe or shorten the pause (in an exploration, "
-                                       "with `explore.pause_ms` and `explore.takeover_pause_ms`)"
+                                       "with `explore.pause_ms` and `explore.absence_ms`)"
                                      : " although no fault hit it")});
     };
     for (const auto& [id, node] : watch_->evicted()) {

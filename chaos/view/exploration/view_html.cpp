@@ -304,8 +304,6 @@ std::string exploration_html(const explore::Exploration& exploration, const std:
                     {"grid", "What was tried",
                      grid_section(exploration, explore::grid_of(exploration)), has_finding},
                     {"not-covered", "What was not covered", gaps_section(exploration), has_finding},
-                    {"time", "Where the time went",
-                     bullet_list(explore::time_uses_of(exploration))},
                     {"runs", "Runs", runs_section(exploration)},
                     {"cells", "Cells", cells_section(exploration)}},
        .source = "explore.json"});

@@ -30,7 +30,6 @@ class TextPage {
     if (!exploration_.cells.empty()) grid();
     open_cells();
     titled_list("Not covered", explore::not_covered(exploration_));
-    titled_list("Where the time went", explore::time_uses_of(exploration_));
     for (std::size_t i = 0; i < exploration_.findings.size(); ++i) finding(i);
     for (const explore::RunEntry& run : explore::unexplained_failures(exploration_)) {
       paragraph("A run failed: ", explore::as_sentence(run.summary));

@@ -159,7 +159,7 @@ explore::CellRule lasting_chain_rule(const explore::PlanContext& context,
                                  std::min(context.scope.pause_ms, kMostChainFaultMs));
 }
 
-// Every other fault holds blocks too, so what this alone causes is blamed on it first.
+// Every other fault holds blocks too, so what this alone causes should show first.
 std::optional<explore::CellDraft> hold_cell(const explore::PlanContext& context,
                                             const explore::Situation& at) {
   return explore::CellDraft{{lasting_chain_rule(context, at)}, explore::kAtEffect + 1};
@@ -264,7 +264,7 @@ std::vector<explore::ExploredKind> chain_kinds(std::uint32_t confirmations) {
                                               const explore::Situation& at) {
     return confirm_cell(context, at, confirmations);
   };
-  return {{kHoldBlocks, {Site::Workload}, hold_cell, explore::KindRole::Hold},
+  return {{kHoldBlocks, {Site::Workload}, hold_cell},
           {kEvict, {Site::AfterEffect, Site::Workload}, evict_cell},
           {kReorganise, {Site::Workload}, deep_cell},
           {kLag, {Site::Workload}, deep_cell},

@@ -41,5 +41,4 @@ extensions:
             decimals: 8
           fee: {fixed: "500"}
           settles_within_s: 1
-    explore: {copy: [runs/balances]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 12, undisturbed_s: 2, think_ms: 600}

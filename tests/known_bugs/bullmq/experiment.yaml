@@ -49,5 +49,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: completed}, failed: {/state: failed}}
         paid_within_s: 10
         wait_for_open_s: 20
-    explore: {copy: [runs/bullmq]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 8, undisturbed_s: 1, think_ms: 400}

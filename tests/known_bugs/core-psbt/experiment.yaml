@@ -40,5 +40,4 @@ extensions:
         wallet: {name: payouts}
         max_fee_sat: 50000
         paid_within_s: 35
-    explore: {copy: [runs/core-psbt]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 30, undisturbed_s: 1, think_ms: 700}

@@ -40,5 +40,5 @@ extensions:
         wallet: {name: payouts}
         max_fee_sat: 50000
         paid_within_s: 25
-    explore: {copy: [runs/core-scanner], also: [orphan]}
+    explore: {also: [orphan]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 8, undisturbed_s: 1, think_ms: 400}

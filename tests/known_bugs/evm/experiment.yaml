@@ -32,5 +32,4 @@ extensions:
         max_amount: "90000000000000000000"
         max_fee: "1000000000000000"
         wallet: {addresses: ["0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"]}
-    explore: {copy: [runs/evm]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 12, undisturbed_s: 2, think_ms: 600}

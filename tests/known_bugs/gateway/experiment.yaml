@@ -64,5 +64,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: confirmed}}
         paid_within_s: 45      # a query's timeout of 10 s, the next poll, and the work itself
         wait_for_open_s: 60
-    explore: {copy: [runs/gateway]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 8, undisturbed_s: 1, think_ms: 1000}

@@ -56,5 +56,4 @@ extensions:
         max_fee_sat: 20000
         paid_within_s: 45
         wait_for_open_s: 240
-    explore: {copy: [runs/mariadb-outbox]}
     workload: {clients: 2, rate_per_s: 0, duration_s: 10, undisturbed_s: 2, think_ms: 800}

@@ -64,5 +64,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: paid}, failed: {/state: failed}}
         paid_within_s: 60
         wait_for_open_s: 180
-    explore: {copy: [runs/nats-dispatch]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 8, undisturbed_s: 1, think_ms: 400}

@@ -53,5 +53,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: paid}}
         paid_within_s: 10
         wait_for_open_s: 20
-    explore: {copy: [runs/postgres]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 8, undisturbed_s: 1, think_ms: 400}

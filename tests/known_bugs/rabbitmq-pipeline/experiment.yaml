@@ -71,5 +71,4 @@ extensions:
         wait_for_open_s: 150
         wallet: {name: payouts}
         max_fee_sat: 10000
-    explore: {copy: [runs/rabbitmq-pipeline]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 15, undisturbed_s: 2, think_ms: 400}

@@ -65,5 +65,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: paid}, failed: {/state: failed}}
         paid_within_s: 40
         wait_for_open_s: 120
-    explore: {copy: [runs/rabbitmq-quorum]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 8, undisturbed_s: 1, think_ms: 400}

@@ -29,5 +29,5 @@ extensions:
         accepted: [202]
         status: {url: "/payouts/{id}", paid: {/state: final}, failed: {/state: failed}}
         paid_within_s: 10
-    explore: {copy: [runs/raw], also: [orphan]}  # the service is responsible for broadcasting again
+    explore: {also: [orphan]}  # the service is responsible for broadcasting again
     workload: {clients: 1, rate_per_s: 0, duration_s: 12, undisturbed_s: 2, think_ms: 600}

@@ -54,5 +54,4 @@ extensions:
         max_fee_sat: 20000
         paid_within_s: 60
         wait_for_open_s: 240
-    explore: {copy: [runs/redis-stream]}
     workload: {clients: 2, rate_per_s: 0, duration_s: 10, undisturbed_s: 2, think_ms: 800}

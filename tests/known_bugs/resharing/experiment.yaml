@@ -69,4 +69,4 @@ extensions:
         objectives: {outage_ms: 1500}
     workload: {rate_per_s: 4, duration_s: 14, undisturbed_s: 1}
     # A share from before a refresh is useless by design.
-    explore: {copy: [runs/resharing], pause_ms: 2000, skip: [rolled-back]}
+    explore: {pause_ms: 2000, skip: [rolled-back]}

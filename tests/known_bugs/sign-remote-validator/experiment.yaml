@@ -40,5 +40,5 @@ extensions:
         conflicting_slots: true
         objectives: {outage_ms: 5000}
     # A single signer cannot notice that its only record was rolled back.
-    explore: {copy: [runs/sign-remote-validator], skip: [rolled-back]}
+    explore: {skip: [rolled-back]}
     workload: {rate_per_s: 5, duration_s: 20, undisturbed_s: 2}

@@ -55,5 +55,4 @@ extensions:
           body: {digest: "{digest_hex}"}
         member_error: too few members
         objectives: {outage_ms: 6000}
-    explore: {copy: [runs/sign-share-refresh]}
     workload: {rate_per_s: 4, duration_s: 40, undisturbed_s: 2}

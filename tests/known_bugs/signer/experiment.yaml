@@ -44,4 +44,4 @@ extensions:
                     '${third_port}']
         objectives: {outage_ms: 3000}
     workload: {rate_per_s: 2, duration_s: 12, undisturbed_s: 1}
-    explore: {copy: [runs/signer], pause_ms: 4000}
+    explore: {pause_ms: 4000}

@@ -61,5 +61,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: paid}}
         paid_within_s: 60
         wait_for_open_s: 300
-    explore: {copy: [runs/temporal-cashier]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 20, undisturbed_s: 4, think_ms: 1500}

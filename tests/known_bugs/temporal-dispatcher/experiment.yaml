@@ -68,5 +68,4 @@ extensions:
         accepted: [202]
         status: {url: "/payouts/{id}", paid: {/state: settled}, failed: {/state: failed}}
         paid_within_s: 60
-    explore: {copy: [runs/temporal-dispatcher]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 15, undisturbed_s: 3, think_ms: 1000}

@@ -68,5 +68,4 @@ extensions:
         status: {url: "/payouts/{id}", paid: {/state: sent}}
         paid_within_s: 75
         wait_for_open_s: 300
-    explore: {copy: [runs/temporal-outbox]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 20, undisturbed_s: 4, think_ms: 1000}

@@ -60,5 +60,4 @@ extensions:
         accepted: [202]
         status: {url: "/payouts/{id}", paid: {/state: completed}, failed: {/state: failed}}
         paid_within_s: 75
-    explore: {copy: [runs/temporal-workflow-per-order]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 15, undisturbed_s: 3, think_ms: 1000}

@@ -28,4 +28,4 @@ extensions:
         objectives: {outage_ms: 3000}
     workload: {rate_per_s: 4, duration_s: 6, undisturbed_s: 1}
     # No single signer can know what it signed after its backup was made.
-    explore: {copy: [runs/votes], pause_ms: 2000, skip: [rolled-back]}
+    explore: {pause_ms: 2000, skip: [rolled-back]}

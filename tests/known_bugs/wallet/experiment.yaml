@@ -29,5 +29,4 @@ extensions:
         accepted: [202]
         status: {url: "/payouts/{id}", paid: {/state: paid}}
         paid_within_s: 10
-    explore: {copy: [runs/wallet]}
     workload: {clients: 1, rate_per_s: 0, duration_s: 12, undisturbed_s: 2, think_ms: 600}

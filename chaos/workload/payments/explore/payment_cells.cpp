@@ -7,14 +7,11 @@
 #include <vector>
 
 #include "chaos/base/text/words.h"
-#include "chaos/explore/called_parts.h"
-#include "chaos/record/system_files.h"
 #include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/customers/customer_plan.h"
 #include "chaos/workload/payments/customers/overdraw.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
-#include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/strings.h"
 
@@ -39,32 +36,6 @@ std::string unchecked_words(const PayoutPlan& plan) {
   if (!plan.payment.status) out.emplace_back("later retries");
   if (plan.payment.customers && !plan.payment.customers->can_create) out.emplace_back("overdrafts");
   return out.empty() ? "" : "not checked: " + joined(out, ", ");
-}
-
-// A poll, or a retry of a login alone, gives no payout to another replica.
-std::uint32_t retry_timeout_ms(const experiment::ClientPlan& client) {
-  if (client.driver) return client.can_repeat(0) ? client.driver->timeout_ms : 0;
-  std::uint32_t out = 0;
-  bool is_ordered = false;  // a step so far has the address or the amount
-  for (std::size_t i = 0; i < client.steps(); ++i) {
-    const experiment::RequestStep& step = client.step(i);
-    is_ordered = is_ordered || client.describes_operation(i);
-    if (is_ordered && client.can_repeat(i) && step.until.empty() && step.method != "GET")
-      out = std::max(out, step.timeout_ms);
-  }
-  return out;
-}
-
-// ---- the faults of the chain and of customers ----
-
-explore::WorkloadHold block_hold() {
-  return {kMostChainFaultMs,
-          [](const judge::Verdict& verdict) {
-            return static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);
-          },
-          [](std::uint32_t for_ms) {
-            return "Mine no block for " + std::to_string(for_ms / 1000) + " s";
-          }};
 }
 
 // ---- the node ----
@@ -100,22 +71,19 @@ void add_ethereum_calls(explore::WorkloadCells& out) {
     out.operation.spending_calls.emplace_back(name);
 }
 
-// The time until which the node did not have each order's payment.
-Result<explore::EffectTimes> payment_times(const std::string& run_dir) {
-  explore::EffectTimes out;
-  const Status read =
-      explore::for_each_line(run_dir + "/" + kPaymentsRecord.path, [&](record::FieldReader& line) {
-        if (line.read<record::StateLineHead>().kind != ArrivalLine::kKind) return;
-        const auto arrival = line.read<ArrivalLine>();
-        out.emplace(arrival.key, arrival.absent_us);
-      });
-  if (!read) return read.error();
-  return out;
+// Whether the URL leads to the part's `ready` address, directly or through taps.
+bool leads_to(const experiment::SystemPlan& system, const std::string& url,
+              const experiment::PartPlan& part) {
+  std::string address = experiment::address_of_url(url);
+  for (const experiment::TapPlan& tap : system.taps) {
+    if (experiment::same_address(tap.listen, address)) address = tap.to;
+  }
+  return !part.ready.empty() && experiment::same_address(part.ready, address);
 }
 
 bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
   return ("/" + part.target.program).ends_with("/bitcoind") ||
-         explore::leads_to(system, payout_plan(system).chain.rpc, part);
+         leads_to(system, payout_plan(system).chain.rpc, part);
 }
 
 // The tool mines and reads blocks through a tap if `chain.rpc` names one.
@@ -145,7 +113,6 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.operation.spending_calls = spending_node_calls();
   const bool has_driver = payout_plan(*system).chain.driver.has_value();
   if (has_driver) add_ethereum_calls(out);
-  out.effect_times = payment_times;
   // Through a tap, the questions about the mempool would be recorded as steps.
   out.follower = [system, watches_mempool = out.own_taps.empty() && !has_driver](
                      explore::ObservingRun& run, runtime::EventLoop& loop) {
@@ -158,14 +125,12 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }
   out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
-  out.retry_timeout_ms = retry_timeout_ms(payout_plan(*system).payment);
-  explore::note_called_part(*system, payout_plan(*system).payment, out);
   out.effect_words = "broadcast a payment or to make a signature";
   out.untested = unchecked_words(payout_plan(*system));
   out.untested_without["orphan"] = "lost blocks not tested";
   out.declines_by_design = payout_plan(*system).payment.success_percent.value_or(100) < 100;
   out.watch_s = time_after_cells_s(payout_plan(*system));
-  out.has_long_holds = payout_plan(*system).chain.hold_blocks_s > kDefaultHoldBlocksS;
+  out.has_hold = payout_plan(*system).chain.hold_blocks_s > 0;
   out.unfinished_doubts = {"never-answered",
                            "no-order",
                            "nothing-accepted",
@@ -183,9 +148,6 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
                            "balance-order-open",
                            "balance-read-early",
                            "overdraft-not-raced"};
-  out.hold = block_hold();
-  out.operation_argument = "order";
-  out.effect_argument = "txid";
   out.earlier_operation_argument = "earlier_order";
   out.harmless_doubts = {
       "floor-paid",      "hold-missing",      "mined-during-hold",      "too-few-signatures",

@@ -6,7 +6,6 @@
 
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
-#include "chaos/explore/called_parts.h"
 #include "chaos/explore/cell_drafts.h"
 #include "chaos/workload/signing/judge/signing_records.h"
 #include "chaos/workload/signing/probes.h"
@@ -137,9 +136,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   if (plan.quorum.threshold > 1) out.untested = threshold_untested({});
   out.untested_after = untested_after_probe;
   out.recognises_repeats = true;
-  out.points_to_wrong_answers = true;
   out.watch_s = kUsualWatchS;
-  explore::note_called_part(*explored.system, plan.client, out);
   out.quorum = explored_quorum(*explored.system);
   out.effect_words = "broadcast a payment or to make a signature";
   out.not_planned = [quorum = plan.quorum](const PlanContext& context) {

@@ -1,0 +1,106 @@
+// See results.h.
+#include "chaos/explore/results.h"
+
+#include <algorithm>
+#include <set>
+
+namespace roulette::chaos::explore {
+namespace {
+
+using record::CellStatus;
+
+constexpr std::size_t kMostPlannedCells = kMostCells - 500;  // the rest is room for gaps
+
+// A recovery that did not make its call again in any attempt does not always make it. So that call
+// is not a step that a pass can require, and its cell joins the search.
+void use_attempt(Cell& cell, CellStatus status, const std::string& reason, const RunEntry& run,
+                 const CellOutcome& seen) {
+  decide(cell, status, reason, run.folder, seen);
+  const bool missed_second_fault = status == CellStatus::Unreachable && !seen.victim_names.empty() && ends_at_provoked_call(cell.rules);
+  if (++cell.attempts == kMostAttempts && missed_second_fault) cell.tier = Tier::Search;
+}
+
+void note_times(const Exploration& exploration, const CellList& cells, const RunOutcome& outcome,
+                RunEntry& run) {
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const Cell& cell = exploration.cells[cells[i]];
+    if (cell.tier == Tier::Closing || !outcome.cells[i].due_us) continue;
+    run.cells_s += outcome.cells[i].took_ms / 1000;
+    run.estimated_s += cell.cost_ms / 1000.0;
+  }
+}
+
+}  // namespace
+
+void add_cells(const CellPlan& plan, Exploration& exploration) {
+  std::set<std::string> known;
+  for (const Cell& cell : exploration.cells) known.insert(cell.result.id);
+  const Cell overflow =
+      gap_cell("further cells", "the plan is too large. Narrow it with `explore`");
+  for (const Cell& planned : plan.cells) {
+    const bool fits =
+        exploration.cells.size() < (planned.rules.empty() ? kMostCells - 1 : kMostPlannedCells);
+    if (known.contains(planned.result.id) || (!fits && planned.tier == Tier::Search)) continue;
+    const Cell& cell = fits ? planned : overflow;
+    if (!known.insert(cell.result.id).second) continue;
+    exploration.cells.push_back(cell);
+    record::note_once(exploration.rows, cell.result.point);
+  }
+  for (const std::string& sentence : plan.not_planned)
+    record::note_once(exploration.not_planned, sentence);
+}
+
+void decide(Cell& cell, CellStatus status, const std::string& reason, const std::string& run_folder,
+            const CellOutcome& seen) {
+  cell.rule = seen.rule;
+  cell.result.status = status;
+  cell.result.reason = reason;
+  cell.result.run_folder = run_folder;
+  cell.result.victim_names = seen.victim_names;
+  cell.result.fault_id = seen.fault_id;
+  cell.result.took_ms = seen.took_ms;
+}
+
+void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& exploration) {
+  RunEntry& entry = exploration.runs.at(run);
+  const CellList cells = cells_named(exploration, entry.cells);
+  if (outcome.has_lasting_doubt && !exploration.cells.empty())
+    rule_out_pass(run, "it left a doubt that no other run can remove: " + outcome.summary,
+                  exploration);
+  if (outcome.interrupted || cells.empty()) return;
+  note_times(exploration, cells, outcome, entry);
+  bool counts = outcome.is_sound;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (exploration.cells[cells[i]].tier == Tier::Closing)
+      counts = counts && outcome.cells[i].injection == InjectionStatus::Proven;
+  }
+  bool has_progressed = false;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    Cell& cell = exploration.cells[cells[i]];
+    const CellOutcome& seen = outcome.cells[i];
+    if (!cell.is_open() || seen.injection == InjectionStatus::NotTried) continue;
+    if (seen.injection == InjectionStatus::NotReached)
+      use_attempt(cell, CellStatus::Unreachable, seen.reason, entry, seen);
+    else if (seen.injection == InjectionStatus::NotProven)
+      use_attempt(cell, CellStatus::Unproven, seen.reason, entry, seen);
+    else if (counts)
+      decide(cell, CellStatus::Exercised, "", entry.folder, seen);
+    else if (outcome.culprit == i)
+      use_attempt(cell, CellStatus::Unproven, outcome.summary, entry, seen);
+    else
+      continue;
+    has_progressed = has_progressed || cell.tier != Tier::Closing;
+  }
+  if (Cell& first = exploration.cells[cells.front()]; !has_progressed && first.is_open())
+    use_attempt(first, CellStatus::Unproven,
+                counts ? "its run ended before its last fault" : outcome.summary, entry,
+                outcome.cells.front());
+}
+
+// Without a plan there is no pass, and the next call starts a new exploration.
+void rule_out_pass(std::size_t run, const std::string& why, Exploration& exploration) {
+  if (!exploration.cells.empty())
+    add_cells({{gap_cell(gap_name_of_run(run), why)}, {}}, exploration);
+}
+
+}  // namespace roulette::chaos::explore
