@@ -1,6 +1,6 @@
 // `roulette explore`: finds the fault that makes a user's system fail, without being told where.
 #include "chaos/cli/command.h"
-#include "chaos/engine/strategy/copy_folders.h"
+#include "chaos/engine/strategy/copy_capacity.h"
 #include "chaos/explore/strategy/explore_strategy.h"
 
 namespace roulette::chaos::cli {

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/text/cleanup.h"
 #include "chaos/experiment/witness_kind.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/result.h"
@@ -31,9 +32,8 @@ struct StackServer {
 
 // Why a command uses the stack.
 enum class StackUse : std::uint8_t {
-  Check,     // a dry run or a plan: only a private stack gets an operation
-  Run,       // a stack that the tool makes is new
-  Continue,  // it may be one that keep() has left
+  Check,  // a dry run or a plan: only a private stack gets an operation
+  Run,
 };
 
 // It is made without any effect, and lasts for the command. If it has started anything, its
@@ -55,18 +55,22 @@ class Stack {
   [[nodiscard]] virtual bool is_started_by_tool() const { return false; }
   // After describe(): all that it writes ends with it.
   [[nodiscard]] virtual bool is_private() const { return false; }
-  // Starts it. The text changes when its data or programs are replaced. Empty: others keep it.
-  [[nodiscard]] virtual Result<std::string> data_identity() { return std::string(); }
-  // The destructor leaves it, for StackUse::Continue.
-  virtual void keep() {}
-  // Usage if so many copies would share data. Starts none but this one.
-  [[nodiscard]] virtual Status check_copies(std::uint32_t /*count*/) {
+  // Usage, with the reason, if it cannot be copied. Starts nothing.
+  [[nodiscard]] virtual Status check_copies() {
     return Error{ErrorKind::Usage, "the tool does not start this stack, so it cannot copy it"};
   }
-  // Then starts copies until there are `count`, with this one as the first.
-  [[nodiscard]] virtual Status make_copies(std::uint32_t count) { return check_copies(count); }
-  // In a fork of this process: its runs use this copy. The first has the number 1.
-  virtual void use_copy(std::uint32_t /*number*/) {}
+  // The stack of this process is the first copy. Starts it, unless it runs.
+  [[nodiscard]] virtual Status start_first_copy() { return check_copies(); }
+
+  // After that, each of these is for a fork of this process, because the first two block.
+  [[nodiscard]] virtual Status stop_first_copy() { return {}; }
+  // Starts another copy from the images of the first, calls `use` with its name, and removes it.
+  [[nodiscard]] virtual Status with_copy(const std::function<void(const std::string&)>& /*use*/,
+                                         Cleanup& /*cleanup*/) {
+    return check_copies();
+  }
+  // The runs of this process use the copy of this name. Empty: the first.
+  virtual void use_copy(const std::string& /*name*/) {}
 };
 
 // A stack that the tool has started and not removed.
@@ -78,7 +82,7 @@ struct LeftStack {
 
 struct StackKind {
   // Of the key's value, as the schema accepted it. Null if that names only a place.
-  std::shared_ptr<Stack> (*make)(const json& value, StackUse use) = nullptr;
+  std::shared_ptr<Stack> (*make)(const json& value) = nullptr;
   // Optional, for a file in the stack's own format. The experiment that it holds, in the short
   // form, or nothing if it has another format.
   Result<std::optional<YamlDocument>> (*experiment_in)(const std::string& path,

@@ -78,30 +78,16 @@ bool attach_tree(const runtime::Descriptor& tree, const fs::path& target) {
                            MOVE_MOUNT_F_EMPTY_PATH) == 0;
 }
 
-struct ViewTree {
-  runtime::Descriptor tree;
-  fs::path target;
-
-  [[nodiscard]] Status attach() const {
-    return view_step(attach_tree(tree, target), "mounting " + target.string());
-  }
-};
-
-Status clone_sources(const std::vector<ViewFolder>& folders, std::vector<ViewTree>& out) {
-  for (const auto& [source, target] : folders) {
-    runtime::Descriptor tree = clone_tree(AT_FDCWD, source);
-    if (!tree) return view_step(false, "opening " + source.string());
-    out.push_back({std::move(tree), target});
-  }
-  return {};
+Status set_read_only(const fs::path& path, bool is_read_only, unsigned flags) {
+  mount_attr change{};
+  (is_read_only ? change.attr_set : change.attr_clr) = MOUNT_ATTR_RDONLY;
+  return view_step(
+      ::syscall(SYS_mount_setattr, AT_FDCWD, path.c_str(), flags, &change, sizeof change) == 0,
+      "making " + path.string() + (is_read_only ? " read-only" : " writable"));
 }
 
-Status make_all_read_only() {
-  mount_attr change{};
-  change.attr_set = MOUNT_ATTR_RDONLY;
-  return view_step(
-      ::syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &change, sizeof change) == 0,
-      "making / read-only");
+runtime::Descriptor open_place(const fs::path& path) {
+  return runtime::Descriptor(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
 }
 
 // A read-only mount does not keep anybody from connecting.
@@ -115,8 +101,8 @@ Status cover_sockets(const std::vector<std::string>& sockets) {
   return {};
 }
 
-// Under the name `path`, unless an earlier process with this view has put something there. Other
-// programs remove their entries at any time, so one that is gone is no error.
+// Under the name `path`, unless the changes have something there. Other programs remove their
+// entries at any time, so one that is gone is no error.
 Status show_entry(const runtime::Descriptor& original, const fs::path& path) {
   const fs::path hidden = fs::path(original.link()) / path.filename();
   std::error_code error;
@@ -132,20 +118,54 @@ Status show_entry(const runtime::Descriptor& original, const fs::path& path) {
   return view_step(false, "mounting " + path.string());
 }
 
-Status mount_temporary(const ViewTree& folder) {
-  const runtime::Descriptor original(::open(folder.target.c_str(), O_PATH | O_CLOEXEC));
-  if (!original) return view_step(false, "opening " + folder.target.string());
+Status mount_around_mounts(const fs::path& target, const fs::path& changes) {
+  const runtime::Descriptor original = open_place(target);
+  if (!original) return view_step(false, "opening " + target.string());
   std::vector<fs::path> entries;
   std::error_code error;
-  for (fs::directory_iterator i(folder.target, error), end; !error && i != end; i.increment(error))
+  for (fs::directory_iterator i(target, error), end; !error && i != end; i.increment(error))
     entries.push_back(i->path());
-  if (error) return Error{ErrorKind::Preflight, folder.target.string() + ": " + error.message()};
-  if (entries.size() > kMostTemporaryEntries)
-    return Error{ErrorKind::Preflight, folder.target.string() + " has more than " +
-                                           std::to_string(kMostTemporaryEntries) + " entries"};
-  Status done = folder.attach();
+  if (error) return Error{ErrorKind::Preflight, target.string() + ": " + error.message()};
+  if (entries.size() > kMostViewMounts)
+    return Error{ErrorKind::Preflight, target.string() + " has a mount below it, and more than " +
+                                           std::to_string(kMostViewMounts) + " entries"};
+  Status done =
+      view_step(attach_tree(clone_tree(AT_FDCWD, changes), target), "mounting " + target.string());
   for (const fs::path& path : entries) done = done ? show_entry(original, path) : done;
   return done;
+}
+
+bool has_all_ids() {
+  const std::vector<std::string> ranges = proc_lines("/proc/self/uid_map");
+  return !ranges.empty() && ranges.front().ends_with(" 4294967295");
+}
+
+// Descriptors name the folders, because a path may have a comma. Without `volatile`, the end of
+// each overlay would sync the whole disk. A power loss is simulated, and needs no real sync.
+Status mount_overlay(const fs::path& target, const fs::path& changes, const fs::path& scratch) {
+  const runtime::Descriptor lower = open_place(target), upper = open_place(changes),
+                            work = open_place(scratch);
+  const std::string options = "lowerdir=" + lower.link() + ",upperdir=" + upper.link() +
+                              ",workdir=" + work.link() + ",volatile,index=off,metacopy=off," +
+                              (has_all_ids() ? "redirect_dir=on" : "userxattr");
+  return mount_new("overlay", target.c_str(), 0, options.c_str());
+}
+
+// Its descriptor still leads to `home` once a layer covers that path.
+Status mount_layers(const PrivateView& view) {
+  const runtime::Descriptor opened = open_place(view.home);
+  const fs::path home = opened.link();
+  for (const ViewLayer& layer : view.layers) {
+    const fs::path changes = home / kViewChanges / layer.name;
+    const Status mounted =
+        layer.has_mounts ? mount_around_mounts(layer.target, changes)
+                         : mount_overlay(layer.target, changes, home / kViewScratch / layer.name);
+    if (mounted)
+      view_folders().insert(layer.target);
+    else if (layer.is_needed)
+      return mounted;
+  }
+  return {};
 }
 
 // It is new each time, because what it holds names processes by their pids.
@@ -180,20 +200,18 @@ Status enter_namespaces() {
 Status mount_view(const PrivateView& view, const std::vector<std::string>& sockets) {
   std::error_code error;
   const fs::path working = fs::current_path(error);
-  std::vector<ViewTree> temporary, writable;
   // First of all, so that no later mount shows outside.
   Status done = mount_new(nullptr, "/", MS_REC | MS_PRIVATE, nullptr);
-  if (done) done = clone_sources(view.temporary, temporary);
-  if (done) done = clone_sources(view.writable, writable);
-  if (done) done = make_all_read_only();
-  if (done) done = mount_new("proc", "/proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr);
+  std::vector<std::pair<runtime::Descriptor, fs::path>> shared;
+  for (const fs::path& path : view.shared) shared.emplace_back(clone_tree(AT_FDCWD, path), path);
   if (done) done = cover_sockets(sockets);
-  for (const ViewTree& folder : temporary) done = done ? mount_temporary(folder) : done;
-  for (const ViewTree& folder : writable) {
-    done = done ? folder.attach() : done;
-    view_folders().insert(folder.target);
-  }
-  if (done && !temporary.empty()) done = mount_runtime_folder();
+  if (done) done = mount_layers(view);
+  if (done) done = set_read_only("/", true, AT_RECURSIVE);
+  for (const fs::path& path : view_folders()) done = done ? set_read_only(path, false, 0) : done;
+  for (const auto& [tree, path] : shared)
+    done = done ? view_step(attach_tree(tree, path), "mounting " + path.string()) : done;
+  if (done) done = mount_new("proc", "/proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr);
+  if (done && !view.layers.empty()) done = mount_runtime_folder();
   // The working folder still lies below the new mounts.
   return done ? view_step(::chdir(working.c_str()) == 0, "entering the working folder") : done;
 }

@@ -1,6 +1,7 @@
-// Namespaces in which a process has a loopback network, processes and written folders of its own.
+// Namespaces in which a process has its own loopback network, its own processes, and a
+// copy-on-write view of the files (Linux, Documentation/filesystems/overlayfs.rst).
 //
-// Invariant: every path stays as it is, and only the folders of the view can be written. It keeps
+// Invariant: every path stays as it is, and only the shared folders are written through. It keeps
 // programs from meeting by accident, and does not confine one that wants to escape.
 #pragma once
 
@@ -13,17 +14,25 @@
 
 namespace roulette::chaos::inline base {
 
-inline constexpr std::size_t kMostTemporaryEntries = 20'000;  // each needs a mount
+inline constexpr std::size_t kMostViewMounts = 2'000;
 
-// Both paths are absolute, and have no symbolic link.
-struct ViewFolder {
-  std::filesystem::path source, target;
+// A folder that the process can write. All paths here are absolute, and have no symbolic link.
+struct ViewLayer {
+  std::filesystem::path target;
+  std::string name;  // of its folders in kViewChanges and kViewScratch
+  // An overlay would hide the mounts below it, and only root may do that. So it is replaced by a
+  // folder that takes new entries and shows the present ones read-only, until they get a layer.
+  bool has_mounts = false;
+  bool is_needed = false;  // otherwise it stays read-only if its file system allows no overlay
 };
 
+// In PrivateView::home. A scratch folder is empty, and serves for one mount.
+inline constexpr char kViewChanges[] = "changes", kViewScratch[] = "scratch";
+
 struct PrivateView {
-  // None, or /tmp and its like: what the target holds stays visible, and is read-only.
-  std::vector<ViewFolder> temporary = {};
-  std::vector<ViewFolder> writable = {};  // a later one may lie in an earlier one
+  std::filesystem::path home = {};
+  std::vector<ViewLayer> layers = {};  // a later one may lie in an earlier one
+  std::vector<std::filesystem::path> shared = {};
 };
 
 // The paths of the Unix sockets of this network namespace.
@@ -31,7 +40,7 @@ struct PrivateView {
 
 // In a process with one thread. Its next child is the first process of a new PID namespace.
 [[nodiscard]] Status enter_namespaces();
-// In that child. `sockets` can then not be reached. With /tmp, XDG_RUNTIME_DIR is private too.
+// In that child. `sockets` can then not be reached. With layers, XDG_RUNTIME_DIR is new.
 [[nodiscard]] Status mount_view(const PrivateView& view, const std::vector<std::string>& sockets);
 
 // Whether it is a mount point only because this process has a view.

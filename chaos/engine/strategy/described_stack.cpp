@@ -253,8 +253,8 @@ Result<Experiment> load_with_stack(const std::string& path, const experiment::Va
   const Result<YamlDocument> whole = checked_long_form(document, path);
   if (!whole) return whole.error();
   const StackFile file(*whole, path);
-  const std::shared_ptr<experiment::Stack> stack = named->second->make(
-      file.written().at(named->first), options.stack_use.value_or(experiment::StackUse::Run));
+  const std::shared_ptr<experiment::Stack> stack =
+      named->second->make(file.written().at(named->first));
   const bool describes = stack && asks_for_description(file.written());
   if (describes && !options.stack_use)
     return Error{ErrorKind::Usage,

@@ -2,18 +2,19 @@
 #include "chaos/explore/strategy/explore_copies.h"
 
 #include <algorithm>
-#include <iostream>
-#include <set>
+#include <optional>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include <unistd.h>
+#include <netinet/tcp.h>
 
+#include "chaos/base/process/proc_files.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_source.h"
+#include "chaos/tap/running_taps.h"
 #include "chaos/targets/system/data_directory.h"
 #include "common/base/strings.h"
 
@@ -23,11 +24,12 @@ namespace {
 namespace fs = std::filesystem;
 
 Error not_copied(const std::string& why) {
-  return {ErrorKind::Usage, "--copies: " + why};
+  return {ErrorKind::Usage, why};
 }
 
-bool lies_in(const fs::path& path, const fs::path& folder) {
-  return std::ranges::mismatch(folder, path).in1 == folder.end();
+std::optional<fs::path> data_folder_of(const experiment::PartPlan& part) {
+  if (part.data.dir.empty() || part.target.has_volumes) return std::nullopt;
+  return targets::resolved_path(part.data.dir);
 }
 
 // An address that cannot be read yet is left to the run, which cannot reach another host either.
@@ -58,29 +60,53 @@ std::vector<experiment::UsedAddress> addresses_of(const experiment::SystemPlan& 
   return out;
 }
 
+bool listens_at(const TcpSocket& socket, const std::string& address) {
+  const std::optional<experiment::HostPort> place = experiment::split_address(address);
+  return place && socket.state == TCP_LISTEN && socket.local.port == place->port &&
+         (socket.local.host == "0.0.0.0" || socket.local.host == "[::]" ||
+          experiment::same_address(socket.local.text(), address));
+}
+
+// No part has been started yet. A tap may be left from an earlier run, and a copy starts its own.
+bool has_outside_server(const std::string& address, const std::vector<TcpSocket>& sockets) {
+  const auto is_server = [&](const TcpSocket& one) { return listens_at(one, address); };
+  const auto is_there = [&](const tap::RunningTap& one) {
+    return experiment::same_address(one.listen, address);
+  };
+  return std::ranges::any_of(sockets, is_server) &&
+         std::ranges::none_of(tap::running_taps(), is_there);
+}
+
+// A run cannot notice that another process changes the data below its copy.
+Status check_part(const experiment::PartPlan& part) {
+  if (part.is_remote() || !part.host.empty())
+    return not_copied("part " + part.name + " is not on this machine, so it cannot be copied");
+  if (!part.is_started_by_run())
+    return not_copied("the run does not start part " + part.name +
+                      ", so it cannot be copied: give it a `command`");
+  const std::optional<fs::path> data = data_folder_of(part);
+  const std::string user = data ? targets::other_user_of(*data) : "";
+  if (user.empty()) return {};
+  return not_copied("the data directory " + data->string() + " cannot be copied while " + user +
+                    ": stop that process");
+}
+
 Status check_self_contained(const experiment::Experiment& explored) {
   for (const experiment::PartPlan& part : explored.system->parts) {
-    if (part.is_remote() || !part.host.empty())
-      return not_copied("part " + part.name + " is not on this machine, so it cannot be copied");
-    if (!part.is_started_by_run())
-      return not_copied("the run does not start part " + part.name +
-                        ", so it cannot be copied: give it a `command`");
+    if (Status fit = check_part(part); !fit) return fit;
   }
   const Result<experiment::RunRules> rules = experiment::run_rules(explored);
   if (!rules) return rules.error();
+  const std::vector<TcpSocket> sockets = tcp_sockets("/proc/self");
   for (const auto& [address, use] : addresses_of(*explored.system, *rules)) {
     if (is_foreign_address(address))
       return not_copied(use + " has the address " + address +
                         ", and a copy has only its own loopback network: use 127.0.0.1");
+    if (has_outside_server(address, sockets))
+      return not_copied("a server that the run has not started listens at " + address +
+                        ", which a copy cannot reach: stop it, or make it a part with a `command`");
   }
   return {};
-}
-
-bool can_become_folder(fs::path path) {
-  std::error_code error;
-  if (fs::is_directory(path, error)) return true;
-  while (!fs::exists(path, error) && path.has_relative_path()) path = path.parent_path();
-  return fs::is_directory(path, error) && ::access(path.c_str(), W_OK | X_OK) == 0;
 }
 
 Status check_stack_is_whole(const experiment::SystemPlan& system) {
@@ -94,128 +120,44 @@ Status check_stack_is_whole(const experiment::SystemPlan& system) {
 }
 
 Status check_cells_can_be_shared(const experiment::Experiment& explored,
-                                 const experiment::ExploreScope& scope, std::uint32_t count) {
+                                 const experiment::ExploreScope& scope) {
   for (const auto& [name, source] : experiment::registry().all<CellSource>()) {
-    if (count == 1 || source->why_one_copy == nullptr) continue;
+    if (source->why_one_copy == nullptr) continue;
     if (const std::string why = source->why_one_copy(explored, scope); !why.empty())
       return not_copied(why);
   }
   return {};
 }
 
-// In a set, a folder is followed by all that lie in it.
-std::vector<fs::path> outermost(const std::set<fs::path>& folders) {
-  std::vector<fs::path> out;
-  for (const fs::path& folder : folders) {
-    if (out.empty() || !lies_in(folder, out.back())) out.push_back(folder);
-  }
-  return out;
-}
-
 }  // namespace
 
-Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& explored,
-                                              const experiment::ExploreScope& scope,
-                                              bool makes_missing) {
-  if (const Status possible = check_self_contained(explored); !possible) return possible.error();
-  std::set<fs::path> folders;
-  std::error_code error;
-  for (const std::string& name : scope.copied) {
-    const fs::path folder = targets::resolved_path(name);
-    if (!folder.has_relative_path())
-      return not_copied("`explore.copy` cannot have the root folder");
-    if (!can_become_folder(folder) || (makes_missing && !fs::is_directory(folder, error) &&
-                                       !fs::create_directories(folder, error)))
-      return not_copied("'" + name + "' of `explore.copy` is not a folder, and cannot be made one");
-    // It may be no more than the working folder of a shell.
-    if (const std::string user = targets::other_user_of(folder); !user.empty())
-      std::cerr << "warning: the copies of " << folder.string() << " may be damaged: " << user
-                << "\n";
-    folders.insert(folder);
-  }
-  for (const experiment::PartPlan& part : explored.system->parts) {
-    if (part.data.dir.empty() || part.target.has_volumes) continue;
-    // A run cannot notice that: its ports are free, and it sees no process outside.
-    const fs::path folder = targets::resolved_path(part.data.dir);
-    if (const std::string user = targets::other_user_of(folder); !user.empty())
-      return not_copied("the data directory " + folder.string() + " cannot be copied while " +
-                        user + ": stop that process");
-    folders.insert(folder);
-  }
-  std::vector<fs::path> out = outermost(folders);
-  for (const fs::path& folder : out) {
-    const auto is_made_with = [&folder](const std::string& name) {
-      return lies_in(targets::resolved_path(name), folder);
-    };
-    if (!fs::is_directory(folder, error) && std::ranges::none_of(scope.copied, is_made_with))
-      return not_copied("the data directory " + folder.string() +
-                        " does not exist: list it, or a folder above it, under `explore.copy`");
-  }
-  return out;
-}
-
-Status check_copies(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
-                    std::uint32_t count) {
-  if (Status shared = check_cells_can_be_shared(explored, scope, count); !shared) return shared;
+Status check_copies(const experiment::Experiment& explored, const experiment::ExploreScope& scope) {
+  if (Status shared = check_cells_can_be_shared(explored, scope); !shared) return shared;
   if (!explored.stack) {
-    const Result<std::vector<fs::path>> written = folders_to_copy(explored, scope, false);
-    return written ? engine::check_namespaces() : written.error();
+    const Status contained = check_self_contained(explored);
+    return contained ? engine::check_namespaces() : contained;
   }
-  if (Status whole = check_stack_is_whole(*explored.system); !whole) return whole;
-  const Status copyable = explored.stack->check_copies(count);
-  return copyable ? copyable : copyable.error().with_context("--copies");
-}
-
-Result<std::vector<fs::path>> prepare_copies(const experiment::Experiment& explored,
-                                             const experiment::ExploreScope& scope,
-                                             std::uint32_t count) {
-  if (const Status shared = check_cells_can_be_shared(explored, scope, count); !shared)
-    return shared.error();
-  if (!explored.stack) {
-    Result<std::vector<fs::path>> written = folders_to_copy(explored, scope);
-    const Status possible = written ? engine::check_namespaces() : written.error();
-    return possible ? written : possible.error();
-  }
-  if (const Status whole = check_stack_is_whole(*explored.system); !whole) return whole.error();
-  if (const Status made = explored.stack->make_copies(count); !made)
-    return made.error().with_context("--copies");
-  return std::vector<fs::path>();
+  const Status whole = check_stack_is_whole(*explored.system);
+  return whole ? explored.stack->check_copies() : whole;
 }
 
 Result<std::unique_ptr<engine::CopyRunner>> open_copies(const experiment::Experiment& explored,
                                                         const ExploreOptions& options,
-                                                        const ExploreFolder& folder,
-                                                        std::vector<fs::path> written) {
-  if (!options.copies) return std::unique_ptr<engine::CopyRunner>();
+                                                        const fs::path& folder,
+                                                        std::uint32_t first_number) {
   const auto governed = evidence::govern::folder_to_obey(options.govern, &explored);
   if (!governed) return governed.error();
-  const fs::path own = targets::resolved_path(folder.path);
-  engine::CopyPlan out{*options.copies,
-                       own / kCopiesFolder,
-                       std::move(written),
-                       {own},
-                       copies_used(folder.exploration),
-                       explored.stack};
+  engine::CopyPlan plan{.folder = targets::resolved_path(folder),
+                        .first_number = first_number,
+                        .most = options.copies.value_or(engine::kMostSystemCopies),
+                        .keep = options.keep,
+                        .stack = explored.stack};
   if (const std::optional<std::string>& name = *governed)
-    out.shared.push_back(targets::resolved_path(*name));
-  for (const fs::path& shared : out.shared) {
-    for (const fs::path& data : out.written) {
-      if (lies_in(data, shared))
-        return not_copied(data.string() + " cannot be copied, because all copies write to " +
-                          shared.string() + ": move one of them");
-    }
+    plan.shared.push_back(targets::resolved_path(*name));
+  for (const experiment::PartPlan& part : explored.system->parts) {
+    if (const std::optional<fs::path> data = data_folder_of(part)) plan.data.push_back(*data);
   }
-  return engine::CopyRunner::open(out);
-}
-
-void leave_copies(const ExploreOptions& options, const ExploreFolder& folder) {
-  const fs::path home = folder.path / kCopiesFolder;
-  std::error_code error;
-  if (!options.keep && verdict_of(folder.exploration) == judge::VerdictKind::Pass)
-    fs::remove_all(home, error);
-  if (!fs::exists(home, error)) return;
-  std::cerr << "copies:   " << home.string() << " has their data; a later call needs it\n";
-  note_cleanup({.left = {{"copies", "the data of the copies in " + home.string()}}});
+  return engine::CopyRunner::open(plan);
 }
 
 }  // namespace roulette::chaos::explore

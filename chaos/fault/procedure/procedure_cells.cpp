@@ -343,7 +343,7 @@ std::string why_not_on_copies(const experiment::Experiment& explored,
     if (!one.removes.empty() && scope.allows(kRun))
       return "procedure " + name +
              " has `removes`, so it must come before any other fault, and only one copy would "
-             "begin with it: leave out --copies";
+             "begin with it";
   }
   return "";
 }

@@ -24,10 +24,34 @@ std::vector<std::string> stop_arguments() {
   return {"stop", "--timeout", std::to_string(kProjectStopLimitS)};
 }
 
+DataSettings settings_of(const ComposePlan& plan, const EngineApi& engine,
+                         const std::string& project, const std::filesystem::path& copies) {
+  return {.project = project,
+          .directory = directory_of(plan),
+          .copies = copies,
+          .engine = engine.socket(),
+          .shared = plan.shared,
+          .volume = [engine](const std::string& volume) { return engine.volume(volume); }};
+}
+
+Result<PrivateData> private_data_of(const Result<json>& written, const ComposePlan& plan,
+                                    const DataSettings& settings) {
+  const Result<json> changed = written ? private_model(*written, settings.project, plan) : written;
+  return changed ? with_private_data(*changed, settings) : changed.error();
+}
+
+void take_images(json& model, const json& first) {
+  for (const auto& [name, service] : model.at("services").items()) {
+    service.erase("build");
+    service["image"] = string_member(member_or_null(first.at("services"), name), "image");
+    service["pull_policy"] = "never";
+  }
+}
+
 }  // namespace
 
 OwnProject::OwnProject(const ComposePlan& plan, EngineApi engine, ComposeProgram program,
-                       ProjectFolder folder, runtime::FolderLock lock, std::uint32_t copy)
+                       ProjectFolder folder, runtime::FolderLock lock)
     : plan_(plan),
       engine_(std::move(engine)),
       program_(std::move(program)),
@@ -35,93 +59,65 @@ OwnProject::OwnProject(const ComposePlan& plan, EngineApi engine, ComposeProgram
       lock_(std::move(lock)),
       note_{.engine = engine_.socket(),
             .folder = directory_of(plan),
-            .copy = copy,
             .agent_image = plan.agent_image} {}
 
-Result<std::unique_ptr<OwnProject>> OwnProject::start(const ComposePlan& plan,
-                                                      const EngineApi& engine, std::uint32_t copy,
-                                                      bool may_continue) {
+Result<std::unique_ptr<OwnProject>> OwnProject::make(const ComposePlan& plan,
+                                                     const EngineApi& engine) {
   const Result<ComposeProgram> program = ComposeProgram::find(engine.socket());
   const Result<EngineFacts> facts = program ? engine.facts() : program.error();
-  if (!facts) return facts.error();
-  const auto open = [&](const ProjectFolder& folder) -> Result<std::unique_ptr<OwnProject>> {
-    Result<runtime::FolderLock> lock = runtime::FolderLock::take(folder.path());
-    if (!lock) return lock.error();
-    std::unique_ptr<OwnProject> out(
-        new OwnProject(plan, engine, *program, folder, std::move(lock).value(), copy));
-    out->is_podman_ = facts->is_podman;
-    return out;
-  };
-  for (const ProjectFolder& folder :
-       may_continue ? ProjectFolder::all() : std::vector<ProjectFolder>()) {
-    Result<std::unique_ptr<OwnProject>> kept = open(folder);
-    if (!kept || !(*kept)->can_continue()) continue;
-    std::cerr << "continuing with Compose project " << folder.project()
-              << "; `--fresh` starts a new one\n";
-    if (const Status up = (*kept)->resume(); !up) return up.error();
-    return kept;
-  }
-  const Result<ProjectFolder> folder = ProjectFolder::make();
-  Result<std::unique_ptr<OwnProject>> made = folder ? open(*folder) : folder.error();
-  if (!made) return made;
+  const Result<ProjectFolder> folder = facts ? ProjectFolder::make() : facts.error();
+  if (!folder) return folder.error();
+  Result<runtime::FolderLock> lock = runtime::FolderLock::take(folder->path());
+  if (!lock) return lock.error();
+  std::unique_ptr<OwnProject> out(
+      new OwnProject(plan, engine, *program, *folder, std::move(lock).value()));
+  out->is_podman_ = facts->is_podman;
   std::cerr << "starting " << plan.text() << " as project " << folder->project() << " on "
             << facts->version << std::endl;
-  if (const Status up = (*made)->create(); !up) return up.error();
-  return made;
+  return out;
 }
 
-OwnProject::~OwnProject() {
-  if (!is_ours_) return;
+Result<PrivateData> OwnProject::planned_data(const ComposePlan& plan) {
+  const Result<std::string> socket = engine_of(plan);
+  const Result<ComposeProgram> program = socket ? ComposeProgram::find(*socket) : socket.error();
+  if (!program) return program.error();
+  const DataSettings settings = settings_of(plan, EngineApi(*socket), "roulette", "/");
+  return private_data_of(program->model(settings.project, plan.files, plan.profiles), plan,
+                         settings);
+}
+
+Cleanup OwnProject::remove() {
+  if (std::exchange(is_removed_, true)) return {};
   if (standby_) {
     runtime::EventLoop loop;
-    if (const auto link = folder_.open_guard(loop)) static_cast<void>(check_guard(**link));
+    if (const auto link = folder_.open_guard(loop)) static_cast<void>(check_guard(**link, name()));
   }
   const bool was_made = !folder_.note().engine.empty();
-  Status left = is_kept_ ? stop() : Status{};
-  if (is_kept_ && left) is_kept_ = !has_lost_data();
-  if (left && !is_kept_) left = folder_.remove();
-  if (!left && standby_) standby_->hand_over();
+  const Status removed = folder_.remove();
   const std::string project = "Compose project " + name();
-  const std::string remedy = " (`roulette clean --yes` removes it)";
-  if (!left)
-    note_cleanup(
-        {.left = {{project, project + " was not removed: " + left.error().message + remedy}}});
-  else if (is_kept_)
-    note_cleanup({.left = {{project, project + " is stopped until the next call" + remedy}}});
-  else if (was_made)
-    note_cleanup({.undone = {"removed " + project}});
+  if (removed) return was_made ? Cleanup{.undone = {"removed " + project}} : Cleanup{};
+  if (standby_) standby_->hand_over();
+  return {.left = {{project, project + " was not removed: " + removed.error().message +
+                                 " (`roulette clean --yes` removes it)"}}};
 }
 
 DataSettings OwnProject::data_settings() const {
-  return {.project = name(),
-          .directory = note_.folder,
-          .copies = folder_.copies(),
-          .engine = engine_.socket(),
-          .shared = plan_.shared,
-          .volume = [this](const std::string& volume) { return engine_.volume(volume); }};
+  return settings_of(plan_, engine_, name(), folder_.copies());
 }
 
 Status OwnProject::read_model() {
   const Result<json> written = program_.model(name(), plan_.files, plan_.profiles);
-  const Result<json> changed = written ? private_model(*written, name(), plan_) : written;
-  Result<PrivateData> data =
-      changed ? with_private_data(*changed, data_settings()) : changed.error();
+  Result<PrivateData> data = private_data_of(written, plan_, data_settings());
   if (!data) return data.error();
   published_ = published_in(*written);
   data_ = std::move(data).value();
   data_.model = with_boot_marker(std::move(data_.model), name());
   for (const auto& [key, network] : member_or_null(*written, "networks").items()) {
-    if (is_ours_ && is_external(network) && !is_external(data_.model.at("networks").at(key)))
+    if (is_external(network) && !is_external(data_.model.at("networks").at(key)))
       std::cerr << "note: the test project gets a network of its own in place of the external "
                 << "network " << key << "; to join that, list it under `compose.share`\n";
   }
   return {};
-}
-
-Status OwnProject::give_to_exploration() {
-  is_kept_ = false;
-  note_.kept = true;
-  return folder_.write(note_);
 }
 
 Status OwnProject::compose(std::vector<std::string> arguments) const {
@@ -129,38 +125,6 @@ Status OwnProject::compose(std::vector<std::string> arguments) const {
                                        note_.folder, "--ansi", "never"});
   return program_.run(name(), arguments, folder_.path() / "compose.log", seconds(plan_.up_within_s),
                       [this] { report_health_to_podman(); });
-}
-
-// Whatever is in doubt leads to a new project.
-bool OwnProject::can_continue() {
-  const ProjectNote left = folder_.note();
-  if (!left.kept || left.engine != note_.engine || left.folder != note_.folder ||
-      left.copy != note_.copy || !read_model() || data_.model != folder_.model() ||
-      !compose({"build"}))
-    return false;
-  await_stop_standby(folder_.path());
-  const Result<Containers> containers = engine_.containers(name());
-  const auto is_current = [this](const ContainerFacts& one) {
-    const Result<std::string> image = engine_.image_id(one.image);
-    return one.replaces.empty() && image && *image == one.image_id;
-  };
-  if (!containers || !std::ranges::all_of(*containers, is_current)) return false;
-  for (const auto& [service, keys] : data_.model.at("services").items()) {
-    const bool is_scaled_down = member_or_null(keys, "scale") == 0 ||
-                                member_or_null(member_or_null(keys, "deploy"), "replicas") == 0;
-    if (!is_scaled_down && std::ranges::count(*containers, service, &ContainerFacts::service) == 0)
-      return false;  // it was pruned, with its files
-  }
-  return !has_lost_data();
-}
-
-// The only hazard of its containers is data in memory.
-bool OwnProject::has_lost_data() const {
-  const Result<Containers> containers = engine_.containers(name());
-  return containers && std::ranges::any_of(*containers, [this](const ContainerFacts& one) {
-           const Result<Kept> kept = engine_container(one.id, engine_.socket())->look();
-           return kept && !kept->hazards.empty();
-         });
 }
 
 Status OwnProject::refuse_conflicts(const DataPlaces& places) const {
@@ -198,9 +162,9 @@ Status OwnProject::fetch_images() const {
   return pull.size() > 1 ? compose(pull) : Status{};
 }
 
-Status OwnProject::create() {
-  is_ours_ = true;
+Status OwnProject::start(const OwnProject* first) {
   if (Status read = read_model(); !read) return read;
+  if (first != nullptr) take_images(data_.model, first->data_.model);
   DataPlaces places = data_.copied;
   places.insert(data_.shared.begin(), data_.shared.end());
   if (Status alone = refuse_conflicts(places); !alone) return alone;
@@ -208,21 +172,15 @@ Status OwnProject::create() {
       runtime::write_file_durably(folder_.model_file(), as_bytes(json_line(data_.model)));
   if (noted) noted = folder_.write(note_);
   if (!noted) return Error{ErrorKind::Preflight, noted.error().message};
-  if (const Status built = fetch_images(); !built)
+  if (const Status built = first == nullptr ? fetch_images() : Status{}; !built)
     return built.error().with_context(plan_.text() + " did not start");
-  return come_up(data_.copies);
-}
-
-// Until the exploration has it again, a failure or an interrupt leaves it for another attempt.
-Status OwnProject::resume() {
-  is_ours_ = is_kept_ = note_.kept = note_.guarded = true;
-  if (Status alone = refuse_conflicts(data_.shared); !alone) return alone;
-  return come_up({});
+  return come_up();
 }
 
 // The agent stays until the containers run, because rootless Podman removes an unused network
 // namespace, and the rules with it.
-Status OwnProject::come_up(const std::vector<DataCopy>& copies) {
+Status OwnProject::come_up() {
+  const std::vector<DataCopy>& copies = data_.copies;
   std::vector<std::string> sources;
   for (const DataCopy& copy : copies) sources.push_back(copy.from);
   runtime::EventLoop loop;
@@ -257,13 +215,14 @@ Status OwnProject::stop() const {
                       seconds(plan_.up_within_s) + kEngineCallLimit, [] {});
 }
 
-Status OwnProject::check_guard(agent::Link& link) try {
-  const std::string unguarded = "the connections of Compose project " + name() + " are not blocked";
+Status OwnProject::check_guard(agent::Link& link, const std::string& project) try {
+  const std::string unguarded =
+      "the connections of Compose project " + project + " are not blocked";
   const Result<json> reply =
-      link.ask(kGuardService, "report", {{"project", name()}}, kEngineCallLimit);
+      link.ask(kGuardService, "report", {{"project", project}}, kEngineCallLimit);
   if (!reply) return reply.error().with_context(unguarded);
   const auto report = reply->get<GuardReport>();
-  name_blocked(report.blocked);
+  name_blocked(report.blocked, project);
   if (report.sees_network || !has_guarded_network(data_.model)) return {};
   return Error{ErrorKind::Preflight,
                unguarded + ": the agent does not see its networks; set `compose.agent_image`"};
@@ -271,14 +230,15 @@ Status OwnProject::check_guard(agent::Link& link) try {
   return Error{ErrorKind::Corrupt, "the agent sent a malformed reply"};
 }
 
-void OwnProject::name_blocked(const std::vector<BlockedConnection>& blocked) {
+void OwnProject::name_blocked(const std::vector<BlockedConnection>& blocked,
+                              const std::string& project) {
   for (const BlockedConnection& one : blocked) {
     const std::string port = ":" + std::to_string(one.port);
     const std::string to =
         (one.to.find(':') == std::string::npos ? one.to : "[" + one.to + "]") + port;
     if (!named_.insert(to).second) continue;
     std::string from = one.from;
-    const Result<Containers> containers = engine_.containers(name());
+    const Result<Containers> containers = engine_.containers(project);
     for (const ContainerFacts& container : containers ? *containers : Containers()) {
       if (std::ranges::count(container.addresses, one.from) > 0)
         from += " (service " + container.service + ")";

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "chaos/base/process/standby.h"
+#include "chaos/base/text/cleanup.h"
 #include "chaos/targets/compose/compose_plan.h"
 #include "chaos/targets/compose/compose_program.h"
 #include "chaos/targets/compose/engine_api.h"
@@ -22,13 +23,12 @@ namespace roulette::chaos::targets::compose {
 
 class OwnProject {
  public:
-  // Blocks until its containers run. With `may_continue`, it takes over a project that an
-  // exploration has left for this copy, if that has the same model and images.
-  [[nodiscard]] static Result<std::unique_ptr<OwnProject>> start(const ComposePlan& plan,
-                                                                 const EngineApi& engine,
-                                                                 std::uint32_t copy,
-                                                                 bool may_continue);
-  ~OwnProject();  // reports what it could not remove
+  // It has a name and a folder, and nothing else yet.
+  [[nodiscard]] static Result<std::unique_ptr<OwnProject>> make(const ComposePlan& plan,
+                                                                const EngineApi& engine);
+  // What data() would be. Makes nothing.
+  [[nodiscard]] static Result<PrivateData> planned_data(const ComposePlan& plan);
+  ~OwnProject() { note_cleanup(remove()); }
   OwnProject(const OwnProject&) = delete;
   OwnProject& operator=(const OwnProject&) = delete;
 
@@ -36,28 +36,25 @@ class OwnProject {
   [[nodiscard]] const PrivateData& data() const { return data_; }
   // What the file publishes, although the project does not. See published_in().
   [[nodiscard]] const std::map<std::uint16_t, std::string>& published() const { return published_; }
-  // If this process is killed from now on, a later one may continue with the project.
-  [[nodiscard]] Status give_to_exploration();
-  // After that: the destructor only stops it.
-  void keep() { is_kept_ = true; }
-  // Prints each blocked connection once. An error if connections are not being blocked.
-  [[nodiscard]] Status check_guard(agent::Link& link);
+  // Blocks until its containers run. It uses the images of `first`, unless that is null.
+  [[nodiscard]] Status start(const OwnProject* first);
+  [[nodiscard]] Status stop() const;
+  // A second call does nothing.
+  [[nodiscard]] Cleanup remove();
+  // For itself, or a project with the same model. Prints each blocked connection once. An error if
+  // connections are not being blocked.
+  [[nodiscard]] Status check_guard(agent::Link& link, const std::string& project);
 
  private:
   OwnProject(const ComposePlan& plan, EngineApi engine, ComposeProgram program,
-             ProjectFolder folder, runtime::FolderLock lock, std::uint32_t copy);
+             ProjectFolder folder, runtime::FolderLock lock);
   [[nodiscard]] DataSettings data_settings() const;
   [[nodiscard]] Status read_model();
   [[nodiscard]] Status compose(std::vector<std::string> arguments) const;
-  [[nodiscard]] bool can_continue();
-  [[nodiscard]] bool has_lost_data() const;
   [[nodiscard]] Status refuse_conflicts(const DataPlaces& places) const;
   [[nodiscard]] Status fetch_images() const;
-  [[nodiscard]] Status create();
-  [[nodiscard]] Status resume();
-  [[nodiscard]] Status come_up(const std::vector<DataCopy>& copies);
-  [[nodiscard]] Status stop() const;
-  void name_blocked(const std::vector<BlockedConnection>& blocked);
+  [[nodiscard]] Status come_up();
+  void name_blocked(const std::vector<BlockedConnection>& blocked, const std::string& project);
   void report_health_to_podman() const;
   [[nodiscard]] std::string unwell_containers() const;
 
@@ -71,8 +68,7 @@ class OwnProject {
   std::map<std::uint16_t, std::string> published_;
   std::unique_ptr<Standby> standby_;  // from the first moment at which a container may run
   std::set<std::string> named_;       // destinations of blocked connections
-  bool is_podman_ = false;
-  bool is_ours_ = false, is_kept_ = false;  // false: the destructor leaves it as it was found
+  bool is_podman_ = false, is_removed_ = false;
 };
 
 }  // namespace roulette::chaos::targets::compose

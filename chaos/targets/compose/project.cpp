@@ -167,16 +167,16 @@ Result<FoundNode> only_node(agent::Link& link, const EngineApi& engine,
 
 }  // namespace
 
-std::shared_ptr<Project> Project::of(const ComposePlan& plan, experiment::StackUse use) {
+std::shared_ptr<Project> Project::of(const ComposePlan& plan) {
   static std::map<std::string, std::weak_ptr<Project>> known;
   std::weak_ptr<Project>& entry = known[stack_key(plan)];
   std::shared_ptr<Project> out = entry.lock();
-  if (!out) entry = out = std::make_shared<Project>(plan, use);
+  if (!out) entry = out = std::make_shared<Project>(plan);
   return out;
 }
 
-std::shared_ptr<experiment::Stack> compose_stack(const json& value, experiment::StackUse use) {
-  return Project::of(read_compose(value), use);
+std::shared_ptr<experiment::Stack> compose_stack(const json& value) {
+  return Project::of(read_compose(value));
 }
 
 Result<json> declared_system(const json& written, const experiment::WitnessKind* witness) try {
@@ -205,22 +205,18 @@ Result<json> declared_system(const json& written, const experiment::WitnessKind*
 }
 
 std::string Project::name() const {
-  return plan_.is_own() ? copies_.at(copy_)->name() : plan_.project;
+  if (!plan_.is_own()) return plan_.project;
+  return copy_.empty() ? own_->name() : copy_;
 }
 
 Status Project::check_guard(agent::Link& link) {
-  return plan_.is_own() ? copies_.at(copy_)->check_guard(link) : Status{};
+  return plan_.is_own() ? own_->check_guard(link, name()) : Status{};
 }
 
-Status Project::start_copy() {
-  Result<std::unique_ptr<OwnProject>> started =
-      OwnProject::start(plan_, engine_, static_cast<std::uint32_t>(copies_.size() + 1),
-                        use_ == experiment::StackUse::Continue);
-  if (!started) return started.error();
-  if (Status ended = await_set_up_jobs(engine_, **started, plan_); !ended) return ended;
-  if (Status up = await_services((*started)->name()); !up) return up;
-  copies_.push_back(std::move(started).value());
-  return {};
+Status Project::start(OwnProject& project) const {
+  Status up = project.start(own_.get());
+  if (up) up = await_set_up_jobs(engine_, project, plan_);
+  return up ? await_services(project.name()) : up;
 }
 
 // Until each has completed, or runs and passes its health check.
@@ -262,8 +258,11 @@ Result<Containers> Project::containers() {
   const Result<std::string> socket = engine_of(plan_);
   if (!socket) return socket.error();
   engine_ = EngineApi(*socket);
-  if (const Status started = plan_.is_own() && copies_.empty() ? start_copy() : Status{}; !started)
-    return started.error();
+  if (plan_.is_own() && !own_) {
+    Result<std::unique_ptr<OwnProject>> made = OwnProject::make(plan_, engine_);
+    if (const Status up = made ? start(**made) : made.error(); !up) return up.error();
+    own_ = std::move(made).value();
+  }
   Result<Containers> all = engine_.containers(name());
   if (!all || std::ranges::any_of(*all, &ContainerFacts::runs)) return all;
   return Error{ErrorKind::Preflight, "no container of " + plan_.text() + " runs on " + *socket +
@@ -271,8 +270,8 @@ Result<Containers> Project::containers() {
 }
 
 json Project::with_inner_addresses(const json& written) {
-  return with_service_addresses(
-      written, plan_.is_own() ? copies_.at(copy_)->published() : published_by(described_));
+  return with_service_addresses(written,
+                                plan_.is_own() ? own_->published() : published_by(described_));
 }
 
 Result<json> Project::describe(const json& written, const experiment::WitnessKind* witness) {
@@ -323,33 +322,26 @@ bool Project::is_private() const {
   return plan_.is_own() && plan_.shared.empty() && plan_.allowed.empty();
 }
 
-Result<std::string> Project::data_identity() {
-  const Result<Containers> all = containers();
-  if (!all) return all.error();
-  for (const std::unique_ptr<OwnProject>& one : copies_) {
-    if (const Status noted = one->give_to_exploration(); !noted) return noted.error();
-  }
-  return joined(copies_, " ", [](const std::unique_ptr<OwnProject>& one) { return one->name(); });
-}
-
-void Project::keep() {
-  for (const std::unique_ptr<OwnProject>& one : copies_) one->keep();
-}
-
-Status Project::check_copies(std::uint32_t count) {
-  if (!plan_.is_own()) return Stack::check_copies(count);
-  if (const Result<Containers> first = containers(); !first) return first.error();
-  const PrivateData& data = copies_.front()->data();
-  const std::string why = count > 1 ? why_not_copied(data.model, data.shared) : "";
+Status Project::check_copies() {
+  if (!plan_.is_own()) return Stack::check_copies();
+  const Result<PrivateData> data = own_ ? own_->data() : OwnProject::planned_data(plan_);
+  if (!data) return data.error();
+  const std::string why = why_not_copied(data->model, data->shared);
   return why.empty() ? Status{} : Error{ErrorKind::Usage, why};
 }
 
-Status Project::make_copies(std::uint32_t count) {
-  if (Status possible = check_copies(count); !possible) return possible;
-  while (copies_.size() < count) {
-    if (Status started = start_copy(); !started) return started;
-  }
-  return {};
+Status Project::start_first_copy() {
+  const Result<Containers> all = containers();
+  return all ? check_copies() : all.error();
+}
+
+Status Project::with_copy(const std::function<void(const std::string&)>& use, Cleanup& cleanup) {
+  const Result<std::unique_ptr<OwnProject>> made = OwnProject::make(plan_, engine_);
+  if (!made) return made.error();
+  Status up = start(**made);
+  if (up) use((*made)->name());
+  cleanup = (*made)->remove();
+  return up;
 }
 
 }  // namespace roulette::chaos::targets::compose

@@ -18,9 +18,8 @@ namespace roulette::chaos::targets::compose {
 class Project final : public experiment::Stack {
  public:
   // It has no effect until it is used.
-  [[nodiscard]] static std::shared_ptr<Project> of(const ComposePlan& plan,
-                                                   experiment::StackUse use);
-  Project(ComposePlan plan, experiment::StackUse use) : plan_(std::move(plan)), use_(use) {}
+  [[nodiscard]] static std::shared_ptr<Project> of(const ComposePlan& plan);
+  explicit Project(ComposePlan plan) : plan_(std::move(plan)) {}
 
   // Starts it, if that is the tool's part and has not happened yet. Blocks.
   [[nodiscard]] Result<Containers> containers();
@@ -37,23 +36,23 @@ class Project final : public experiment::Stack {
       const std::string& address) override;
   [[nodiscard]] bool is_started_by_tool() const override { return plan_.is_own(); }
   [[nodiscard]] bool is_private() const override;
-  [[nodiscard]] Result<std::string> data_identity() override;
-  void keep() override;
-  [[nodiscard]] Status check_copies(std::uint32_t count) override;
-  [[nodiscard]] Status make_copies(std::uint32_t count) override;
-  void use_copy(std::uint32_t number) override { copy_ = number - 1; }
+  [[nodiscard]] Status check_copies() override;
+  [[nodiscard]] Status start_first_copy() override;
+  [[nodiscard]] Status stop_first_copy() override { return own_->stop(); }
+  [[nodiscard]] Status with_copy(const std::function<void(const std::string&)>& use,
+                                 Cleanup& cleanup) override;
+  void use_copy(const std::string& name) override { copy_ = name; }
 
  private:
-  [[nodiscard]] Status start_copy();
+  [[nodiscard]] Status start(OwnProject& project) const;
   [[nodiscard]] Status await_services(const std::string& project) const;
   [[nodiscard]] Status describe_node(const json& written, const experiment::WitnessKind& witness,
                                      json& found) const;
 
   const ComposePlan plan_;
-  const experiment::StackUse use_;
   EngineApi engine_{""};
-  std::vector<std::unique_ptr<OwnProject>> copies_;
-  std::size_t copy_ = 0;
+  std::unique_ptr<OwnProject> own_;
+  std::string copy_;      // the project that runs use in place of `own_`
   Containers described_;  // as of the last describe()
   json parts_;            // likewise, with the user's
 };
@@ -63,7 +62,6 @@ class Project final : public experiment::Stack {
                                            const experiment::WitnessKind* witness);
 
 // See StackKind::make.
-[[nodiscard]] std::shared_ptr<experiment::Stack> compose_stack(const json& value,
-                                                               experiment::StackUse use);
+[[nodiscard]] std::shared_ptr<experiment::Stack> compose_stack(const json& value);
 
 }  // namespace roulette::chaos::targets::compose

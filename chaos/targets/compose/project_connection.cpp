@@ -26,7 +26,7 @@ std::string agent_key(const ComposePlan& plan, const EngineApi& engine) {
 ProjectConnection::ProjectConnection(Places& places)
     : places_(places),
       plan_(*experiment::place_plan<ComposePlan>(places.plan().places)),
-      project_(Project::of(plan_, experiment::StackUse::Run)) {}
+      project_(Project::of(plan_)) {}
 
 ProjectConnection::~ProjectConnection() {
   set_found_cookie("");

@@ -131,8 +131,6 @@ ProjectNote ProjectFolder::note() const {
   const json note = json_in(path_ / kNoteFile);
   return {.engine = string_member(note, "engine"),
           .folder = string_member(note, "folder"),
-          .copy = unsigned_member(note, "copy"),
-          .kept = member_or_null(note, "kept") == true,
           .guarded = member_or_null(note, "guarded") == true,
           .agent_image = string_member(note, "agent_image")};
 }
@@ -140,7 +138,6 @@ ProjectNote ProjectFolder::note() const {
 Status ProjectFolder::write(const ProjectNote& note) const {
   const json written{{"format", kNoteFormat},   {"version", 1},
                      {"engine", note.engine},   {"folder", note.folder},
-                     {"copy", note.copy},       {"kept", note.kept},
                      {"guarded", note.guarded}, {"agent_image", note.agent_image}};
   return runtime::write_file_durably(path_ / kNoteFile, as_bytes(json_line(written)));
 }

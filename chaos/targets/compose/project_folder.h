@@ -17,10 +17,8 @@
 namespace roulette::chaos::targets::compose {
 
 struct ProjectNote {
-  std::string engine;  // empty: there is no note
-  std::string folder;  // of the Compose file
-  std::uint64_t copy = 0;
-  bool kept = false;     // an exploration may continue with it
+  std::string engine;    // empty: there is no note
+  std::string folder;    // of the Compose file
   bool guarded = false;  // the agent may have made copies and rules
   std::string agent_image = {};
 };

@@ -87,8 +87,7 @@ class NamespaceStack final : public experiment::Stack {
 
 }  // namespace
 
-std::shared_ptr<experiment::Stack> namespace_stack(const json& value,
-                                                   experiment::StackUse /*use*/) {
+std::shared_ptr<experiment::Stack> namespace_stack(const json& value) {
   KubernetesPlan plan = read_kubernetes_plan(value);
   if (plan.name_space.empty()) return nullptr;
   return std::make_shared<NamespaceStack>(std::move(plan));

@@ -11,7 +11,6 @@
 namespace roulette::chaos::targets::kubernetes {
 
 // See StackKind::make.
-[[nodiscard]] std::shared_ptr<experiment::Stack> namespace_stack(const json& value,
-                                                                 experiment::StackUse use);
+[[nodiscard]] std::shared_ptr<experiment::Stack> namespace_stack(const json& value);
 
 }  // namespace roulette::chaos::targets::kubernetes

@@ -33,11 +33,6 @@ constexpr std::array<std::string_view, 8> kScriptEndings = {".py", ".js", ".mjs"
                                                             ".ts", ".sh", ".rb",  ".jar"};
 constexpr unsigned kMaxUsers = 10'000;  // a directory service may list many more
 
-bool is_within(const fs::path& path, const fs::path& folder) {
-  return std::mismatch(folder.begin(), folder.end(), path.begin(), path.end()).first ==
-         folder.end();
-}
-
 // Also by identity, because a bind mount gives a folder a second path.
 bool encloses(const fs::path& folder, const fs::path& other) {
   fs::path path = resolved_path(other);
@@ -176,6 +171,10 @@ fs::path resolved_path(const fs::path& path) {
   fs::path out = fs::weakly_canonical(absolute, error);
   if (error) out = absolute.lexically_normal();
   return out.has_filename() ? out : out.parent_path();
+}
+
+bool is_within(const fs::path& path, const fs::path& folder) {
+  return std::ranges::mismatch(folder, path).in1 == folder.end();
 }
 
 Status check_data_place(const experiment::SystemPlan& system, const experiment::PartPlan& part,

@@ -19,6 +19,9 @@ inline constexpr std::uint64_t kMaxDataFiles = 50'000;  // folders and links cou
 
 // Absolute, without symbolic links or a final slash. The path need not exist.
 [[nodiscard]] std::filesystem::path resolved_path(const std::filesystem::path& path);
+// Whether it is `folder` or lies below it. Both are resolved paths.
+[[nodiscard]] bool is_within(const std::filesystem::path& path,
+                             const std::filesystem::path& folder);
 
 // Both checks below, for a part that does not run. `run_dir` may be empty.
 [[nodiscard]] Status check_data_directory(const experiment::SystemPlan& system,

@@ -2,7 +2,6 @@
 #include <filesystem>
 
 #include "chaos/base/http/filled_request.h"
-#include "chaos/base/process/private_view.h"
 #include "chaos/base/regtest/bitcoind.h"
 #include "chaos/base/regtest/regtest_node.h"
 #include "chaos/tap/running_taps.h"
@@ -86,11 +85,9 @@ Status check_own_node(const OwnNodePlan& node) {
   return password ? Status{} : password.error().with_context("the node's `password`");
 }
 
-// A copy of the system (--copies) cannot write beside its folder, and has its own service data too.
 Status note_chain_in_use(const OwnNodePlan& node) {
   std::error_code missing;
-  if (is_view_folder(targets::resolved_path(node.folder)) || fs::exists(mark_of_use(node), missing))
-    return {};
+  if (fs::exists(mark_of_use(node), missing)) return {};
   const std::string text = "A service has used the chain in " + node.folder +
                            ". Delete this file only together with that service's data.\n";
   return runtime::write_file_durably(fs::absolute(mark_of_use(node), missing), as_bytes(text),
