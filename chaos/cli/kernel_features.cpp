@@ -23,7 +23,7 @@ constexpr std::array kKernelNeeds{
     KernelNeed{{5, 4}, "every run"},
     KernelNeed{{5, 6}, "the record of which scripts were tested"},
     KernelNeed{{5, 11}, "power-loss faults, `conform`, and the agent on a host or node"},
-    KernelNeed{{5, 12}, "`explore --copies`"},
+    KernelNeed{{5, 12}, "`explore` on local copies"},
     KernelNeed{{5, 14}, "finding the sender of a message in a container"},
     KernelNeed{{5, 16}, "network faults, and taps beside a part"},
     KernelNeed{{5, 19}, "kill points at system calls"}};

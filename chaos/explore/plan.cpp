@@ -168,6 +168,7 @@ class Planner {
       std::optional<CellDraft> draft = kind->cell(context_, at);
       if (!draft) continue;
       for (const std::string& part : at.cut_off) add_probe(part, *draft);
+      if (std::ranges::count(out_.cells, draft->rules, &Cell::rules) > 0) continue;
       draft->extra_cost_ms += observation_.operation_ms / 2;
       Cell& cell = out_.cells.emplace_back(cell_of(at.place.row, at.victim, std::move(*draft)));
       cell.changes_disk = kind->role == KindRole::Disk;

@@ -143,7 +143,8 @@ bool Schedule::wants_long_cells() const {
 }
 
 // Each cell makes those with the same fault and victim count for a little less, so the first
-// minutes have many kinds. Those like the cells of a finding would fail the run of the others.
+// minutes have many kinds. Those like the cells of a finding would fail the run of the others. A
+// cell that has missed its point comes early in a run, when the copy is still as it was observed.
 CellList Schedule::ranked() const {
   const std::vector<Cell>& cells = exploration_.cells;
   const auto kind = [&cells](std::size_t i) { return cells[i].result.fault + cells[i].result.victims; };
@@ -166,7 +167,7 @@ CellList Schedule::ranked() const {
   std::ranges::sort(out, {}, [&](std::size_t i) {
     const Cell& cell = cells[i];
     return std::tuple(failing.contains(kind(i)), cell.tier == Tier::Search, !cell.extends_plan,
-                      is_long(cell) != wants_long, cell.attempts, -dangers[i], ties[i]);
+                      cell.attempts == 0, is_long(cell) != wants_long, -dangers[i], ties[i]);
   });
   return out;
 }

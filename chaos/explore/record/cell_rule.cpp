@@ -24,8 +24,10 @@ bool is_rolling_restart(const CellRules& rules) {
 std::string kind_of(const CellRules& rules) {
   if (rules.empty()) return "";
   if (is_rolling_restart(rules)) return kRollingRestart;
-  const bool prepares_probe =
-      rules.front().form == RuleForm::Signal && rules.back().form == RuleForm::Probe;
+  const std::optional<CellRecovery>& recover = rules.front().recover;
+  const bool prepares_probe = rules.front().form == RuleForm::Signal && recover &&
+                              recover->how != targets::RecoverHow::Continue &&
+                              rules.back().form == RuleForm::Probe;
   return kind_of(prepares_probe ? rules.back() : rules.front());
 }
 

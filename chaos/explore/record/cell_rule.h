@@ -88,7 +88,7 @@ inline constexpr char kRollingRestart[] = "rolling-restart";
 [[nodiscard]] std::string kind_of(const CellRule& rule);
 // Several signals, each after the recovery from the one before it.
 [[nodiscard]] bool is_rolling_restart(const CellRules& rules);
-// What a cell is about: its first rule, the probe that follows a signal, or kRollingRestart. Empty
+// What a cell is about: its first rule, the probe that follows a restart, or kRollingRestart. Empty
 // without rules.
 [[nodiscard]] std::string kind_of(const CellRules& rules);
 [[nodiscard]] bool has_fault_in_recovery(const CellRules& rules);

@@ -51,7 +51,5 @@ extensions:
         objectives: {outage_ms: 3000}
     workload: {rate_per_s: 4, duration_s: 15, undisturbed_s: 2}
     explore:
-      copy: [runs/multisig]
       pause_ms: 4000
       also: [threshold-enforced]
-      untested_repairs: [wallet-1, wallet-2, wallet-3]   # LevelDB replaces files at each start

@@ -49,7 +49,4 @@ signing:
     signature: /data/signature
     timeout_ms: 2000
   objectives: {outage_ms: 10000}
-explore:
-  copy: [runs/vault]
-  untested_repairs: [vault-1, vault-2, vault-3]   # a start's writes to bbolt depend on Raft's timing
 workload: {rate_per_s: 5, duration_s: 15, undisturbed_s: 2}
