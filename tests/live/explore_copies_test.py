@@ -1,7 +1,7 @@
-"""`roulette explore --copies` on a tiny signer, whose nonces come from a counter in its data.
+"""Copies of a tiny signer, whose nonces come from a counter in its data.
 
 Its copies therefore repeat each other's nonces, and a copy that lost its data would repeat its own.
-The signer does not start if it can reach what it must not share.
+The signer does not start if it can reach a socket of the machine, or if it sees the wrong data.
 """
 import json
 import os
@@ -20,20 +20,30 @@ from run_tool import (PATIENCE, ROOT, TOOL, Tool, children_of, fresh_runs, main,
                       wait_for, wait_gone)
 
 SIGNER = """
-import hashlib, os, socket, sys, threading
+import hashlib, os, shutil, socket, sys, threading
 sys.path.insert(0, sys.argv[1])
 from json_server import serve
 from toy_schemes import SCHEMES
 os.chdir(os.path.dirname(__file__))
-assert not os.access(".", os.W_OK), "the working folder is shared"
 assert socket.socket(socket.AF_UNIX).connect_ex(sys.argv[3]) != 0, "a socket is shared"
 open(sys.argv[4], "w").close()
+if os.path.exists("old"):  # the first copy changes what the others must inherit
+    os.remove("old")
+    shutil.rmtree("replaced")
+    os.mkdir("replaced")
+else:
+    assert os.path.getsize("data/counter") > 1, "the copy does not have the data of the first"
+assert os.listdir("replaced") == [], "a deleted file is back"
+os.rename("data/folder", "data/renamed")
+os.rename("data/renamed", "data/folder")
 counter, lock = os.open("data/counter", os.O_WRONLY | os.O_APPEND), threading.Lock()
 def sign(request):
     with lock:
         os.write(counter, b"x")
         nonce = int(hashlib.sha256(b"%d" % os.fstat(counter).st_size).hexdigest()[:62], 16)
-    return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
+    signature = SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()
+    open("out/signed", "a").write(signature[::-1] + " ")
+    return {"signature": signature}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 
@@ -57,13 +67,14 @@ class Copied(unittest.TestCase):
         self.folder = fresh_runs("copies-" + self._testMethodName)
         self.path, self.out = self.folder / "e.yaml", self.folder / "out"
         (self.folder / "signer.py").write_text(SIGNER)
-        (self.folder / "data").mkdir()
-        (self.folder / "data/counter").write_text("x")
+        for name in ("data/counter", "data/folder/file", "replaced/file", "old"):
+            (self.folder / name).parent.mkdir(exist_ok=True)
+            (self.folder / name).write_text("x")
         self.temporary = Path("/tmp/roulette-copies-test-" + uuid.uuid4().hex)
         self.port, = free_ports(1)
         self.file = experiment(self.port, "copied")
         self.keys = self.file["extensions"][0]
-        self.keys["explore"]["copy"] = [str(self.folder / "data")]
+        self.keys["system"]["parts"]["signer"]["data"] = {"dir": str(self.folder / "data")}
         self.keys["system"]["parts"]["signer"]["command"] = [
             sys.executable, "-B", str(self.folder / "signer.py"),
             str(ROOT / "chaos/experiments/signing"), str(self.port), self.own_socket(),
@@ -96,10 +107,9 @@ class Copied(unittest.TestCase):
 class Refusals(Copied):
     def test_what_cannot_be_copied_is_named(self):
         system = self.keys["system"]
-        self.expect(64, *self.command(copies=17))
-        system["parts"]["signer"]["data"] = {"dir": str(self.folder / "absent")}
-        self.assertIn(str(self.folder / "absent"), self.expect(64, *self.command()))
-        system["parts"]["signer"]["data"] = {"dir": str(self.folder / "data")}
+        self.expect(64, *self.command(copies=33))
+        with socket.create_server(("127.0.0.1", self.port)):
+            self.assertIn("listens at 127.0.0.1:%d" % self.port, self.expect(64, *self.command()))
         with open(self.folder / "data/counter"):
             self.assertIn("process %d " % os.getpid(), self.expect(64, *self.command()))
         system["parts"]["other"] = {"pid_file": str(self.folder / "other.pid"),
@@ -123,19 +133,32 @@ class Explorations(Copied):
 
     def check_original(self):
         self.assertEqual((self.folder / "data/counter").read_text(), "x")
+        for name in ("old", "replaced/file"):
+            self.assertTrue((self.folder / name).exists())
         self.assertFalse(self.temporary.exists())
 
     def test_kill(self):
-        with socket.create_server(("127.0.0.1", self.port)), \
-                Tool(self.folder, *self.command()) as tool:
+        with Tool(self.folder, *self.command()) as tool:
             processes = self.await_two_runs(tool)
             self.assertGreaterEqual(len(processes), 8)
             tool.process.kill()
             wait_gone(processes, "the copies")
         self.check_original()
         self.assertEqual(
-            {run["copy"] for run in self.stated()["runs"] if run["verdict"] == "error"}, {1, 2})
-        self.assertIn("--copies 2", self.expect(64, *self.command(copies=1)))
+            len({run["copy"] for run in self.stated()["runs"] if run["verdict"] == "error"}), 2)
+
+    def test_no_signature_under_another_key_is_kept(self):
+        """The original would use its nonce again. The signer notes it backwards."""
+        self.keys["system"]["signing"]["test_key"] = (
+            "c6047f9441ed7d6d3045406e95c07cd85c778e4b8cef3ca7abac09b95c709ee5")
+        said = self.expect(2, *self.command())
+        self.assertIn("does not verify under `test_key`", said)
+        self.assertFalse((self.out / "copies").exists())
+        self.check_original()
+        kept = said.encode() + b"".join(
+            path.read_bytes() for path in self.out.rglob("*") if path.is_file())
+        for backwards in (self.out / "signed").read_text().split():
+            self.assertNotIn(backwards[::-1][64:].encode(), kept)
 
     def test_interrupt_at_start(self):
         """A run is announced before its process handles signals."""

@@ -7,6 +7,8 @@
 
 #include "chaos/workload/signing/messages/driver_message.h"
 #include "chaos/workload/signing/signing_lines.h"
+#include "common/base/strings.h"
+#include "common/base/utf8.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::chaos::workload::signing {
@@ -15,6 +17,17 @@ namespace {
 constexpr Duration kPause = milliseconds(250);
 constexpr Duration kOtherEndpointLimit = seconds(3);  // beyond twice the first signature's time
 constexpr std::size_t kRejectionsPerEndpoint = 4;     // in a row; a signer may be electing a leader
+// 32 bytes take 43 characters in Base64.
+constexpr std::size_t kLongestQuotedWord = 40, kQuotedStart = 12;
+
+// A long word may be a signature in another encoding.
+std::string with_short_words(const std::string& text) {
+  return joined(split_at(text, ' '), " ", [](const std::string& word) {
+    if (word.size() <= kLongestQuotedWord) return word;
+    const std::string start = word.substr(0, kQuotedStart);
+    return start.substr(0, first_not_utf8(start)) + formatted("... (%zu bytes)", word.size());
+  });
+}
 
 // Waiting longer will not change this response. A standby may redirect during an election.
 bool is_rejection(const Result<Answer>& answer) {
@@ -99,11 +112,12 @@ Status check_test_key(const AnswerCheck& check, const SigningRequest& request,
                       const Answer& answer) {
   const auto result = record::unflatten<SigningResult>(answer.result);
   const std::optional<signature::Signature> signature = array_from_hex<64>(result.signature);
+  if (!signature && !answer.problem.empty()) return Error{ErrorKind::Preflight, answer.problem};
   if (!signature)
     return Error{ErrorKind::Preflight,
                  "the response has no signature in a supported encoding (docs/guides/signers.md). "
                  "It has: " +
-                     result.undecodable.value_or("")};
+                     with_short_words(result.undecodable.value_or(""))};
   const AnswerDefect defect =
       check.defect(request.digest, request.slot, result.signature, result.message);
   if (defect == AnswerDefect::None) return {};
@@ -112,6 +126,16 @@ Status check_test_key(const AnswerCheck& check, const SigningRequest& request,
       ErrorKind::Preflight,
       std::string("the signature does not verify under `test_key`. ") +
           likely_cause(check.key_for(request.digest, request.slot), request.digest, *signature)};
+}
+
+Answer without_foreign_signature(const AnswerCheck& check, const SigningRequest& request,
+                                 Answer answer) {
+  if (answer.outcome != ReplyOutcome::Accepted) return answer;
+  if (const Status valid = check_test_key(check, request, answer); !valid) {
+    answer.result = record::flatten(SigningResult{});
+    answer.problem = valid.error().message;
+  }
+  return answer;
 }
 
 Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) const {

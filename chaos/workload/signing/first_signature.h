@@ -16,6 +16,11 @@ namespace roulette::chaos::workload::signing {
 // Of an accepted answer. The error names the likely mistake in the file.
 [[nodiscard]] Status check_test_key(const AnswerCheck& check, const SigningRequest& request,
                                     const Answer& answer);
+// An accepted answer that fails that check, without its result, and with the reason as its problem.
+// Other answers stay as they are. The signer may hold a real key, and run on a copy of its data:
+// its original could then use the same nonce again, and the two signatures would reveal the key.
+[[nodiscard]] Answer without_foreign_signature(const AnswerCheck& check,
+                                               const SigningRequest& request, Answer answer);
 
 struct FirstSignature {
   runtime::EventLoop& loop;

@@ -125,6 +125,11 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
         series_->note(request, record::unflatten<SigningResult>(answer->result));
       next(answer);
     };
+  if (extra_ == nullptr)  // the key is not verified yet
+    done = [this, request, next = std::move(done)](const Result<Answer>& answer) {
+      if (!answer || extra_ != nullptr) return next(answer);
+      next(without_foreign_signature(answer_check(), request, *answer));
+    };
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
   if (series_ && request.slot) series_->reserve(*request.slot);
