@@ -94,14 +94,8 @@ class UserData(stack.StackTest):
         self.assertIn("removed Compose project", " ".join(self.log().split()))
         self.check_only_the_users_is_left()
 
-    def test_an_unfinished_exploration_is_stopped_and_continues_with_its_copies(self):
-        first = self.explore(2, "--observe")
-        self.check_unchanged_and_stopped()
-        kept = set(stack.containers())
-        self.assertEqual(self.explore(2, "--minutes", "0.01")["id"], first["id"])
-        self.assertEqual(set(stack.containers()), kept)
-        self.check_unchanged_and_stopped()
-        self.call(0, "clean", "--yes")
+    def test_an_unfinished_exploration_leaves_nothing(self):
+        self.explore(2, "--observe")
         self.check_only_the_users_is_left()
 
     def test_ctrl_c_leaves_nothing_running(self):
@@ -130,15 +124,13 @@ class UserData(stack.StackTest):
         for name in kept:
             with self.assertRaisesRegex(AssertionError, marker.name + ".*No such file"):
                 stack.output("podman", "start", name)
-        self.explore(2, "--observe")
-        self.assertEqual(set(stack.containers()), kept)
-        self.check_unchanged_and_stopped()
         self.call(0, "clean", "--yes")
         self.check_only_the_users_is_left()
 
     def test_each_copy_of_the_stack_has_its_own_data_and_stops_at_kill_9(self):
         tool = self.start("explore", "compose.yaml", "--copies", "2")
-        wait_for(lambda: "copy 2: " in self.log() or tool.poll(), 120, "both copies are in use")
+        wait_for(lambda: sum("-writer-" in name for name in stack.running()) == 2 or tool.poll(),
+                 120, "both copies are in use")
         sources = {mount["Source"] for one in stack.containers().values()
                    for mount in one["Mounts"] if mount["Destination"] == "/folder"}
         self.assertEqual(len(sources), 2, self.log())

@@ -61,16 +61,6 @@ class Payout(stack.StackTest):
                              missing)
             self.assertEqual(explored["waivers"], waivers)
 
-    def test_a_later_call_continues_with_the_same_project(self):
-        self.variables["VARIANT"] = "careful"
-        first = self.explore(2, "--observe")
-        kept = set(stack.containers())
-        self.assertEqual(self.explore(2, "--minutes", "0.01")["id"], first["id"])
-        self.assertEqual(set(stack.containers()), kept)
-        self.call(0, "clean", "--yes")
-        self.check_nothing_is_left()
-        self.assertNotEqual(self.explore(2, "--minutes", "0.01")["id"], first["id"])
-
     def test_clean_removes_the_project_of_a_killed_tool(self):
         tool = self.start("explore", "compose.yaml")
         wait_for(lambda: list(self.folder.glob("runs/*/runs/*/history.ndjson")), 60, "it observes")

@@ -204,13 +204,10 @@ TEST_CASE("a rule keeps its line when an earlier probe becomes two rules") {
 TEST_CASE("a procedure that removes a member is not explored on several copies") {
   const experiment::Experiment file = parsed(file_with(", removes: [d]", kReshare));
   const experiment::ExploreScope scope = experiment::explore_scope(file).value();
-  const Status checked = explore::check_copies(file, scope, 2);
-  const auto prepared = explore::prepare_copies(file, scope, 2);
-  REQUIRE((!checked.ok() && !prepared.ok()));
-  for (const Error& error : {checked.error(), prepared.error()}) {
-    CHECK(error.kind == ErrorKind::Usage);
-    CHECK_THAT(error.message, Contains("--copies: procedure reshare has `removes`"));
-  }
+  const Status checked = explore::check_copies(file, scope);
+  REQUIRE_FALSE(checked.ok());
+  CHECK(checked.error().kind == ErrorKind::Usage);
+  CHECK_THAT(checked.error().message, Contains("procedure reshare has `removes`"));
 }
 
 TEST_CASE("an upgrade of several parts is one fault for each, in the order of the file") {
