@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "chaos/base/process/contained_process.h"
+#include "chaos/base/process/file_digest.h"
 #include "chaos/base/text/masks.h"
 #include "chaos/engine/strategy/copy_folders.h"
 #include "chaos/judge/run_journal.h"
@@ -55,6 +56,7 @@ bool has_begun_load(const ContainedProcess& run) {
 
 void report_result(const RunResult& run) {
   json out{{"stopped", run.stopped}, {"logged", run.logged}, {"began_load", run.began_load}};
+  out["digests"] = remembered_digests();
   out["undone"] = run.cleanup.undone;
   out["left"] = run.cleanup.left;
   if (run.end) {
@@ -88,6 +90,7 @@ RunResult reported_result(const std::string& reports) {
         .logged = true,
         .began_load = true,
         .cleanup = {.left = {{"run", "the state of a copy is unknown, because its run has died"}}}};
+  learn_digests(report.value("digests", json::object()));
   return {.end = reported_end(report),
           .stopped = report.value("stopped", true),
           .logged = report.value("logged", true),
