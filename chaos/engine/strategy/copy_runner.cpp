@@ -383,6 +383,7 @@ RunResult CopyRunner::end_run(Copy& copy) {
   out.stopped = (out.stopped && !run.is_cut_short) || was_signalled();
   out.took_s = runtime::monotonic_s() - run.began_s;
   out.copy = copy.number;
+  if (!plan_.stack) out.cleanup = {};  // all that it has left ends with its copy
   last_began_s_ = run.began_s;
   last_beside_ = run.beside;
   std::error_code stays;
