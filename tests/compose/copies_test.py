@@ -1,8 +1,10 @@
-"""Two copies of the payout stack, beside the developer's own."""
+"""Copies of a stack: beside the developer's own, and with images that the tool has built."""
 import json
+import signal
 import unittest
 
 import stack
+from run_tool import wait_for
 
 
 class Copies(stack.StackTest):
@@ -28,6 +30,28 @@ class Copies(stack.StackTest):
         self.call(64, "explore", "compose.yaml", "--copies", "2")
         self.assertEqual(list(stack.containers()), [])
         self.assertEqual(stack.output("podman", "volume", "ls", "--quiet").split(), ["real-orders"])
+
+
+class BuiltCopies(stack.StackTest):
+    STACK = "signers"
+
+    def test_copies_share_one_built_image_and_all_are_removed(self):
+        before = stack.output("podman", "images", "--format={{.Repository}} {{.Id}}")
+        (self.folder / "Dockerfile").write_text(f"FROM {stack.IMAGE}\nENV BUILT=1\n")
+        (self.folder / "compose.override.yaml").write_text(json.dumps({
+            "services": {"signer-1": {"image": "localhost/built:1", "build": "."}},
+            "x-roulette": {"taps": {}}}))
+        tool = self.start("explore", "compose.yaml", "--copies", "2")
+        wait_for(lambda: len(list(self.folder.glob("runs/*/runs/*/history.ndjson"))) > 2
+                 or tool.poll(), 120, "the second copy has a run")
+        built = [one["ImageName"] for name, one in stack.containers().items() if "signer-1" in name]
+        self.assertEqual((len(built), len(set(built))), (2, 1), self.log())
+        tool.send_signal(signal.SIGINT)
+        tool.communicate()
+        self.assertEqual(" ".join(self.log().split()).count("removed Compose project"), 2)
+        self.check_nothing_is_left()
+        self.assertEqual(stack.output("podman", "images", "--format={{.Repository}} {{.Id}}"),
+                         before)
 
 
 if __name__ == "__main__":

@@ -117,6 +117,7 @@ Status work_in_view(const PrivateView& view, const std::function<Status()>& work
 
 // In a child process, until it gets SIGTERM.
 void keep_stack_copy(experiment::Stack& stack) {
+  handle_copies_signals(note_copies_signal);
   const auto hold = [](const std::string& name) {
     ContainedProcess::report(name + "\n");
     while (g_copies_signalled == 0) ::poll(nullptr, 0, kKeeperLookMs);
