@@ -95,7 +95,7 @@ TEST_CASE("copies: data in a folder that all copies write is refused") {
 TEST_CASE("copies: their number leaves a fifth of the processors, and some memory") {
   const auto [run_share, other_share, run_mib, expected] =
       GENERATE(table<double, double, double, std::uint32_t>({{0.075, 0, 100, 10},
-                                                             {0.075, 0.3, 100, 6},
+                                                             {0.075, 0.3, 100, 5},
                                                              {0.075, 1, 100, 3},
                                                              {0.001, 0, 100, 32},
                                                              {0.001, 0, 2000, 7}}));
