@@ -3074,7 +3074,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
 
 # ---- verifier/exploration.py ---------------------------------------------------------------------
 # Verifies the bundle of an exploration: each listed run is there, and is authentic.
-NEWEST_EXPLORATION_VERSION, MOST_EXPLORATION_BYTES = 14, 32 << 20
+NEWEST_EXPLORATION_VERSION, MOST_EXPLORATION_BYTES = 15, 32 << 20
 # The status of a cell as that of a test in the signed statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -3125,6 +3125,10 @@ class Exploration:
             report.find("%s: it says %s, but its runs give fail" % (EXPLORATION, stated["verdict"]))
         if any(CELL_RESULTS[cell["status"]] == "fail" for cell in stated["cells"]):
             self.withhold_pass("it lists a cell that failed")
+        # Before version 15 there were no tiers, and a cell that was not reached could be excused.
+        key, unneeded = ("tier", "search") if stated["version"] >= 15 else ("status", "not-reached")
+        if {cell["status"] for cell in stated["cells"] if cell[key] != unneeded} != {"held"}:
+            self.withhold_pass("not every cell has held that a pass needs")
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
             one["reproduction"] for one in stated["findings"] if one["reproduction"]}

@@ -49,7 +49,7 @@ def experiment(port, flaw):
         "name": "quorum-roulette", "version": 1, "workload": {"rate_per_s": 3, "duration_s": 20},
         "system": {"parts": {"signer": {"command": command, "ready": {"http": url + "health"}}},
                    "signing": signing},
-        "explore": {"pause_ms": 500,
+        "explore": {"absence_ms": 1000, "pause_ms": 500,
                     "skip": ["SIGTERM", "rolling-restart", "overtake", "error-answer",
                              "reject-broadcast", "duplicate", "late-retry"]}}]}
 
@@ -117,13 +117,16 @@ class Explorations(unittest.TestCase):
         file = json.loads((folder / kill["run"] / "secrets/experiment.yaml").read_text())
         never = {**kill["faults"][0], "trigger": {"point": NEVER_POINT}}
         file["tags"][1] = "explore-run:%d" % (len(stated["runs"]) + 1)
-        file["extensions"][0]["faults"] = [*kill["faults"], never]
+        closing = [cell for cell in stated["cells"] if cell["tier"] == "closing"]
+        file["extensions"][0]["faults"] = [*kill["faults"], never,
+                                           *(cell["faults"][0] for cell in closing)]
         file["extensions"][0]["sequence"]["wait_ms"] = 1000
         (cls.folder / "extra.yaml").write_text(json.dumps(file))
         cls.expect(0, "run", "extra.yaml", "--runs", "extra")
         shutil.move(run_folder(cls.folder / "extra"), folder / "runs/extra")
-        stated["runs"].append({**stated["runs"][-1], "folder": "runs/extra", "verdict": "pass",
-                               "cells": [KILL, NEVER]})
+        like, = [run for run in stated["runs"] if run["folder"] == kill["run"]]
+        stated["runs"].append({**like, "folder": "runs/extra", "verdict": "pass",
+                               "cells": [KILL, NEVER, *(cell["id"] for cell in closing)]})
         stated["cells"].append({**kill, "id": NEVER, "point": NEVER_POINT, "faults": [never],
                                 "run": "runs/extra", "rule": 1, "status": "not-reached"})
         (folder / "explore.json").write_text(json.dumps({**stated, "verdict": "inconclusive"}))
@@ -199,13 +202,20 @@ class Explorations(unittest.TestCase):
         forger.files["bundles/00002.tar"] = b""
         self.refused(forger.signed("pass"), "bundles/00002.tar")
 
-    def test_a_pass_without_its_closing_run(self):
+    def test_a_cell_that_is_moved_to_another_tier(self):
         forger = self.forger("correct")
-        del forger.files["bundles/%05d.tar" % len(forger.stated["runs"])]
-        self.assertEqual(forger.stated["runs"].pop()["purpose"], "close")
-        self.refused(forger.signed("pass"), "inconclusive")
-        forger.stated["runs"][-1]["purpose"] = "close"
-        self.refused(forger.signed("pass"), "the closing run is the one that tried the cell")
+        next(cell for cell in forger.stated["cells"] if cell["tier"] == "closing")["tier"] = "wear"
+        self.refused(forger.signed("pass"), "its run does not end with the closing cells")
+        forger = self.forger("unreached")
+        forger.cells[NEVER]["tier"] = "search"
+        self.refused(forger.signed("pass"), "a pass needs it, so it cannot belong to the search")
+
+    def test_a_pass_with_a_planned_cell_that_has_not_held(self):
+        (self.folder / "forged.tar").write_bytes(self.forger("unreached").signed("pass"))
+        (code, out), (python_code, python_out) = self.both("forged.tar")
+        self.assertEqual((code, python_code), (1, 2), out + python_out)
+        self.assertIn("verdict must be inconclusive", out)
+        self.assertIn("not every cell has held that a pass needs", python_out)
 
     def test_a_waiver_that_no_run_has(self):
         forger = self.forger("correct")
@@ -223,13 +233,7 @@ class Explorations(unittest.TestCase):
         forger.stated["experiment_sha256"] = forger.sha256("experiment.yaml")
         self.refused(forger.signed("pass"), "made for another explored file or version")
         forger = self.forger("correct")
-        forger.stated["version"] = 1
-        for key in ("skipped", "untested", "unapproved", "spared_parts", "waivers", "left_s",
-                    "untried_recoveries", "untried_takeovers"):
-            del forger.stated[key]
-        for entries, key in (("runs", "spent"), ("cells", "waited_ms"), ("cells", "surveyed")):
-            for entry in forger.stated[entries]:
-                del entry[key]
+        forger.stated["version"] -= 1
         self.refused(forger.signed("pass"), "made for another explored file or version")
 
     def test_a_changed_status(self):
@@ -246,7 +250,6 @@ class Explorations(unittest.TestCase):
         forger.stated["findings"][0]["code"] = "signing-outage"
         self.refused(forger.signed("fail"), "does not show the finding signing-outage")
         forger.stated["findings"] = []
-        forger.stated["runs"][-1]["purpose"] = "close"
         for run in forger.stated["runs"]:
             run["verdict"] = "pass"
             for name in run["cells"]:

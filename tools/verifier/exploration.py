@@ -64,6 +64,10 @@ class Exploration:
             report.find("%s: it says %s, but its runs give fail" % (EXPLORATION, stated["verdict"]))
         if any(CELL_RESULTS[cell["status"]] == "fail" for cell in stated["cells"]):
             self.withhold_pass("it lists a cell that failed")
+        # Before version 15 there were no tiers, and a cell that was not reached could be excused.
+        key, unneeded = ("tier", "search") if stated["version"] >= 15 else ("status", "not-reached")
+        if {cell["status"] for cell in stated["cells"] if cell[key] != unneeded} != {"held"}:
+            self.withhold_pass("not every cell has held that a pass needs")
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
         views = {"junit.xml", "report.html"} | {
             one["reproduction"] for one in stated["findings"] if one["reproduction"]}

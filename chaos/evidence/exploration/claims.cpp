@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/evidence/exploration/contents.h"
+#include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/record/cell_labels.h"
@@ -58,6 +59,20 @@ bool has_explored_load(const experiment::Experiment& explored, const json& file,
          load_of(document) == load_of(file);
 }
 
+// Its own file says how many faults close it, so no cell can be taken off that list afterwards.
+bool is_closed(const Exploration& exploration, const explore::RunEntry& entry,
+               const Verification& run, std::size_t closing_rules) {
+  const explore::CellList closing = closing_cells(exploration);
+  const explore::CellList all = cells_named(exploration, entry.cells);
+  const std::size_t rules = rules_of(exploration, all).size();
+  if (closing_rules != rules_of(exploration, closing).size() || closing.size() > all.size())
+    return false;
+  for (std::size_t i = 1; i <= closing_rules; ++i) {
+    if (!run.proven_rules.contains(rules - i)) return false;
+  }
+  return std::equal(closing.rbegin(), closing.rend(), all.rbegin());
+}
+
 // Why the run does not show that the cell held; empty if it does. The caller compares the
 // run's faults with those of all its cells.
 std::string hold_defect(const Exploration& exploration, const Cell& cell,
@@ -65,14 +80,6 @@ std::string hold_defect(const Exploration& exploration, const Cell& cell,
   if (cell.rules.empty()) return "it has no faults";
   if (entry.verdict != "pass" && (exploration.older || !explore::is_sound(*run.verdict)))
     return "its run has not passed, and not only for the faults of other cells";
-  const explore::CellList closing = closing_cells(exploration);
-  const explore::CellList all = cells_named(exploration, entry.cells);
-  const std::size_t rules = rules_of(exploration, all).size();
-  for (std::size_t i = 1; i <= closing.size(); ++i) {
-    if (i > all.size() || all[all.size() - i] != closing[closing.size() - i] ||
-        !run.proven_rules.contains(rules - i))
-      return "its run does not end with the closing cells";
-  }
   // Its own place among the run's faults, so that one fault cannot hold two cells.
   const auto listed = std::ranges::find(entry.cells, cell.result.id);
   const Sentences before(entry.cells.begin(), listed);
@@ -110,8 +117,9 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
                const experiment::ExploreScope& scope)
     : exploration_(exploration), explored_(explored), scope_(scope) {
   caveats_.not_checked = {
-      "whether the plan is complete: a cell that no run tried may have been removed, and the "
-      "lengths of faults are not compared with a plan",
+      "whether the plan is complete: a cell that no run tried may have been removed, a second "
+      "fault may have been moved to the search, and the lengths of faults are not compared with a "
+      "plan",
       "the sentences, times and observed victims in explore.json, which its views repeat"};
   if (!explore::needs_bound_id(exploration))
     caveats_.not_checked.emplace_back(
@@ -174,6 +182,12 @@ Sentences Claims::check_cells() {
     }
   }
   caveats_.not_covered = explore::unwatched_servers(explored_);
+  const auto unheld = std::ranges::count_if(exploration_.cells, [](const Cell& cell) {
+    return cell.tier == explore::Tier::Search && !cell.has_held() && !cell.has_failed();
+  });
+  if (unheld > 0)
+    caveats_.not_covered.push_back(counted(static_cast<std::size_t>(unheld), "cell") +
+                                   " of the search without a result, which a pass does not need");
   // verdict_of() has required this of the current version.
   if (verdict_of(exploration_) == judge::VerdictKind::Pass && !have_all_held(exploration_))
     withhold_pass("not every cell has held in a run that passed");
@@ -273,9 +287,15 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   if (file.at("extensions").at(0).value("faults", json::array()) !=
       rules_json(rules_of(exploration_, cells_named(exploration_, entry.cells))))
     out.emplace_back("the run's faults are not those of its cells");
+  const bool closed = is_closed(exploration_, entry, run, experiment::closing_rules(*experiment));
   for (const Cell& cell : exploration_.cells) {
     if (cell.result.run_folder != entry.folder) continue;
-    if (cell.has_held())
+    if (cell.has_held() && !closed)
+      object("cell " + cell.result.id +
+                 " is listed as held, but its run does not end with the "
+                 "closing cells",
+             out);
+    else if (cell.has_held())
       check_held(cell, entry, run, out);
     else if (!explore::lists(entry.cells, cell.result.id))
       out.push_back("the run does not have the cell " + cell.result.id + ", which names it");

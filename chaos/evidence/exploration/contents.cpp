@@ -37,17 +37,13 @@ Result<std::map<std::string, std::string>> exploration_views(
 }
 
 TestResults cell_results(const explore::Exploration& exploration) {
-  using record::CellStatus;
   TestResults out;
   out.verdict = explore::verdict_of(exploration);
   for (const explore::Cell& cell : exploration.cells) {
-    const CellStatus status = cell.result.status;
-    if (status == CellStatus::Exercised)
-      out.passed.push_back(cell.result.id);
-    else if (status == CellStatus::Failed || status == CellStatus::Suspected)
-      out.failed.push_back(cell.result.id);
-    else
-      out.warned.push_back(cell.result.id);
+    (cell.has_held()     ? out.passed
+     : cell.has_failed() ? out.failed
+                         : out.warned)
+        .push_back(cell.result.id);
   }
   return out;
 }

@@ -15,6 +15,7 @@
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/explore/record/exploration_id.h"
+#include "common/base/json_text.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
@@ -24,14 +25,9 @@ namespace {
 constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
 
-std::uint64_t version_of(std::string_view exploration) {
-  const auto read = parse_shallow<json>(exploration);
-  const bool stated = read.contains("version") && read["version"].is_number_unsigned();
-  return stated ? read["version"].get<std::uint64_t>() : 0;
-}
-
 bool is_of_later_release(std::string_view exploration) {
-  return version_of(exploration) > version_of(explore::exploration_json({}));
+  return unsigned_member(parse_shallow<json>(exploration), "version") >
+         explore::kExplorationVersion;
 }
 
 Status check_cells_are_known(const explore::Exploration& exploration) {

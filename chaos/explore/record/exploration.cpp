@@ -32,14 +32,18 @@ bool is_under_way(const Exploration& exploration, std::size_t run) {
 bool have_all_held(const Exploration& exploration) {
   std::set<std::pair<std::string, std::string>> passed;  // a run's folder, and one of its cells
   for (const RunEntry& run : exploration.runs) {
+    if (run.folder.empty()) continue;
     if (run.verdict != "pass" && (exploration.older || run.verdict != "inconclusive")) continue;
     for (const std::string& id : run.cells) passed.emplace(run.folder, id);
   }
-  const auto has_held = [&](const Cell& cell) {
-    return cell.tier == Tier::Search ||
-           (cell.has_held() && passed.contains({cell.result.run_folder, cell.result.id}));
-  };
-  return !exploration.cells.empty() && std::ranges::all_of(exploration.cells, has_held);
+  std::size_t planned = 0;
+  for (const Cell& cell : exploration.cells) {
+    if (cell.tier == Tier::Search) continue;
+    if (!cell.has_held() || !passed.contains({cell.result.run_folder, cell.result.id}))
+      return false;
+    ++planned;
+  }
+  return planned > 0;
 }
 
 judge::VerdictKind verdict_of(const Exploration& exploration) {

@@ -1,6 +1,6 @@
 // explore.json, in both directions. One list of members per struct serves writing and reading.
 //
-// Invariant: reading accepts no path that leaves the folder. It accepts a missing or an unknown key
+// Invariant: reading accepts no path that leaves the folder. It accepts a missing or a retired key
 // only in a file of an earlier version.
 #include <algorithm>
 #include <array>
@@ -23,6 +23,8 @@ namespace {
 constexpr char kExplorationFormat[] = "roulette-exploration";
 constexpr std::size_t kMostListItems = 20000;
 constexpr double kMostTime = 1e12;
+constexpr std::array kRetiredKeys{"spent",      "surveyed",           "waited_ms",
+                                  "unapproved", "untried_recoveries", "untried_takeovers"};
 
 // ---- rules ----
 
@@ -293,7 +295,8 @@ template <class T>
 void load_object(const json& from, const std::string& where, bool is_older, T& value) {
   require(from.is_object(), where, "must be an object");
   const std::string prefix = where.empty() ? "" : where + ".";
-  std::set<std::string> known;
+  std::set<std::string> known(kRetiredKeys.begin(), kRetiredKeys.end());
+  if (!is_older) known.clear();
   const auto member = [&](const char* key, auto& one) {
     known.insert(key);
     if constexpr (OptionalMember<decltype(one)>) {
@@ -305,7 +308,7 @@ void load_object(const json& from, const std::string& where, bool is_older, T& v
   };
   members(value, member);
   for (auto it = from.begin(); it != from.end(); ++it)
-    if (!is_older && !known.contains(it.key()))
+    if (!known.contains(it.key()))
       throw Defect{prefix + quoted_line(it.key()), "is not a known key"};
 }
 
@@ -404,22 +407,34 @@ void check_references(const Exploration& exploration) {
   }
 }
 
-// Earlier versions had their own lists for some of what a pass leaves out, and excused some cells
-// that belong to the search today.
+// Earlier versions had their own lists for some of what a pass leaves out, and no tiers. They
+// excused a cell that missed its second fault, if that fault had held in another cell.
 void migrate(const json& from, Exploration& out) {
   constexpr std::array kUntested{
       std::pair{"unapproved", "kinds of fault NOT APPROVED: "},
       std::pair{"untried_recoveries", "some system calls not tested in the recovery of "},
       std::pair{"untried_takeovers", "a takeover not tested at "}};
+  std::vector<std::string> untested;
+  if (!out.untested.empty()) untested.push_back(out.untested);
   for (const auto& [key, words] : kUntested) {
     std::vector<std::string> names;
     if (from.contains(key)) load(from.at(key), key, true, names);
-    if (!names.empty())
-      out.untested += (out.untested.empty() ? "" : "; ") + (words + first_points(names));
+    if (!names.empty()) untested.push_back(words + first_points(names));
   }
+  if (!out.runs.empty() && out.runs.front().copy)
+    untested.emplace_back(
+        "ONLY ON COPIES, where a write outside the copied folders fails unnoticed");
+  out.untested = joined(untested, "; ");
   for (Cell& cell : out.cells) {
-    if (cell.result.status == record::CellStatus::Unreachable && ends_at_provoked_call(cell.rules))
-      cell.tier = Tier::Search;
+    const auto has_held_alike = [&cell](const Cell& other) {
+      return other.has_held() && ends_at_provoked_call(other.rules) &&
+             other.rules.back().kind == cell.rules.back().kind &&
+             other.rules.back().trigger == cell.rules.back().trigger;
+    };
+    const bool is_excused = cell.result.status == record::CellStatus::Unreachable &&
+                            ends_at_provoked_call(cell.rules) &&
+                            std::ranges::any_of(out.cells, has_held_alike);
+    cell.tier = is_excused ? Tier::Search : Tier::Messages;
   }
 }
 
@@ -438,9 +453,11 @@ Exploration load_exploration(const std::string& text) {
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;
   out.version = version;
-  if (version < kExplorationVersion) out.older = OlderFormat{stated == "pass", text};
-  load(read, "", out.older.has_value(), out);
-  if (out.older) migrate(read, out);
+  load(read, "", version < kExplorationVersion, out);
+  if (version < kExplorationVersion) {
+    out.older = OlderFormat{stated == "pass", json_document(ordered_json::parse(text))};
+    migrate(read, out);
+  }
   for (Cell& cell : out.cells) cell.victim = stored_victim(cell);
   check_references(out);
   const std::string derived = judge::verdict_name(verdict_of(out));
