@@ -13,11 +13,11 @@
 #include "chaos/evidence/programme/findings_page.h"
 #include "chaos/evidence/programme/run_timeline.h"
 #include "chaos/evidence/views.h"
-#include "chaos/explore/record/grid.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -143,21 +143,21 @@ Result<int> explain_exploration(const fs::path& folder, bool as_json) {
   if (!read) return read.error();
   if (!as_json) {
     std::cout << view::grid_text(*read, folder, explore::stored_strength(folder)) << std::flush;
-    if (read->findings.empty() || run_of(read->findings.front()).empty()) return kExitPass;
+    if (read->findings.empty() || view::run_of(read->findings.front()).empty()) return kExitPass;
     std::cout << "\nThe run of finding 1:" << std::endl;
     const explore::ExplorationFinding& first = read->findings.front();
-    return explain_run((folder / run_of(first)).string(), false, !first.remedy.empty());
+    return explain_run((folder / view::run_of(first)).string(), false, !first.remedy.empty());
   }
   json out{{"verdict", judge::verdict_name(verdict_of(*read))},
-           {"summary", summary_of(*read)},
-           {"headline", effort_of(*read)},
+           {"summary", view::summary_of(*read)},
+           {"headline", view::effort_of(*read)},
            {"reasons", json::array()}};
   for (const explore::ExplorationFinding& finding : read->findings)
     out["reasons"].push_back({{"text", finding.text},
                               {"code", finding.code},
                               {"remedy", finding.remedy},
                               {"cells", finding.cells},
-                              {"run", run_of(finding)},
+                              {"run", view::run_of(finding)},
                               {"reproduction", finding.reproduction}});
   std::cout << json_document(out) << std::flush;
   return kExitPass;

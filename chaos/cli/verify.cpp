@@ -16,9 +16,9 @@
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/registry.h"
-#include "chaos/explore/record/grid.h"
 #include "chaos/judge/stated_verdict.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/view/exploration/sentences.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -196,8 +196,8 @@ void print_exploration(const evidence::ExplorationVerification& found) {
     std::cout << "finding: " << finding.code << "\n";
   if (!found.operation.empty())
     std::cout << "strength: " << judge::strength_sentence(found.strength, found.operation)
-              << explore::skipped_words(found.skipped)
-              << explore::untested_words(*found.exploration) << "\n";
+              << view::skipped_words(found.skipped)
+              << view::untested_words(*found.exploration) << "\n";
   const judge::VerdictKind stated = explore::verdict_of(*found.exploration);
   const std::string older = std::string("verdict, stated and signed by an earlier release: ") +
                             judge::verdict_name(stated) + "\n";

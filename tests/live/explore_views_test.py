@@ -1,7 +1,7 @@
 """The folder of an exploration in `roulette report`, `roulette explain` and the live page.
 
 The folder is written here, around the failed run of an earlier release, so no system is started.
-The live page's first screens are compared with the reports in stored bundles.
+The live page's first screen of a run is compared with the report in a stored bundle.
 """
 import html
 import json
@@ -21,7 +21,8 @@ RUN = "20260101T000000Z-explore-0a1b"
 def record(ending):
     cell = {"id": "kill", "point": "node.send.answer.before", "fault": "SIGKILL",
             "target": "sender", "sentence": "Kill <payout>", "status": "violated", "reason": "",
-            "run": f"runs/{RUN}", "rule": 0, "fault_id": 1, "victims": [], "took_ms": 0,
+            "run": f"runs/{RUN}", "rule": 0, "fault_id": 1, "victims": ["payout"],
+            "took_ms": 0,
             "faults": [{"signal": "SIGKILL", "target": "sender",
                         "trigger": {"point": "node.send.answer.before"}}],
             "changes_disk": False, "danger": 1, "cost_ms": 1, "attempts": 1}
@@ -97,7 +98,10 @@ class ExploreViews(unittest.TestCase):
                              ("finished", "fail", RUN))
             self.assertEqual(page["rows"][0]["squares"],
                              [{"column": "SIGKILL sender", "status": "violated",
-                               "status_id": "failed", "cells": [0]}])
+                               "status_id": "failed", "count": "1", "cells": [0]}])
+            self.assertEqual((page["parts"]["columns"], page["parts"]["rows"][0]["name"]),
+                             (["killed"], "payout"))
+            self.assertEqual(page["runs"][0]["cell_indexes"], [0])
             self.assertEqual(page["cells"][0]["status_id"], "failed")
             self.assertEqual([row["status_id"] for row in page["legend"]],
                              ["exercised", "not-run", "unreachable", "unproven", "suspected",
@@ -141,6 +145,8 @@ class ExploreViews(unittest.TestCase):
         resumed = record("")
         resumed["runs"] += [{**resumed["runs"][0], "folder": "", "verdict": "error",
                              "took_s": 0}] * 2
+        resumed["cells"].append({**resumed["cells"][0], "id": "(missing)/run 2", "faults": [],
+                                 "status": "not-proven", "run": ""})
         file.write_text(json.dumps(resumed))
         with Server(runs) as server:
             for changed_s, last in ((2 ** 31 - 1, "live"), (1, "broken")):
@@ -153,21 +159,22 @@ class ExploreViews(unittest.TestCase):
         runs = fresh_runs("first-screen-exploration")
         folder = unpack_released("exploration-pass", runs)
         file, path = folder / "explore.json", f"/v1/explorations/{folder.name}"
-        stored = [html.unescape(re.sub("</?code>", "`", text)) for text in
-                  re.findall("<dd>(.*?)</dd>", (folder / "report.html").read_text())]
+        self.assertEqual(roulette("report", folder).returncode, 0)
+        reported = [html.unescape(re.sub("</?code>", "`", text)) for text in
+                    re.findall("<dd>(.*?)</dd>", (folder / "report.html").read_text())]
         with Server(runs) as server:
             first = server.json("GET", path)["first_screen"]
             self.assertEqual([first[key] for key in ("result", "happened", "strength", "next")],
-                             ["pass", *stored])
+                             ["pass", *reported])
             (folder / "strength.txt").write_text("hit 1 of 1 part\n")
-            self.assertIn("hit 1 of 1 part", server.json("GET", path)["first_screen"]["strength"])
-            # Every cell has held and the closing run has passed, but the call has not ended.
+            self.assertEqual(server.json("GET", path)["strength"], "hit 1 of 1 part")
+            # Every cell has held, but the call has not ended.
             file.write_text(json.dumps({**json.loads(file.read_text()), "ending": ""}))
             for changed_s, result in ((2 ** 31 - 1, "running"), (1, "stopped")):
                 os.utime(file, (changed_s, changed_s))
                 first = server.json("GET", path)["first_screen"]
                 self.assertEqual(first["result"], result)
-                self.assertNotRegex(json.dumps(first), "(?i)pass|held|no violation")
+                self.assertNotRegex(json.dumps(first), "(?i)pass|held|survived|no violation")
 
 
 if __name__ == "__main__":

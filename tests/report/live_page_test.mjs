@@ -354,9 +354,15 @@ async function exploration(views, link) {
     await view.page.locator(".result h2", {hasText: "Pass (stored)"}).waitFor();
     await look(view, "exploration", ".result", 1);
     await accessible(view, "an exploration");
-    const text = await view.page.locator("main").innerText();
-    check(`${view.size}: it says once what a cell is`,
-          text.match(/A cell is|cells, each one fault/g)?.length === 1, text);
+    const parts = view.page.getByRole("region", {name: "Parts and kinds of failure"});
+    for (const opener of [parts.getByRole("button", {name: /^signer, killed: \d+ held/}),
+                          view.page.getByRole("button", {name: /^Run 2: \d+ cells/})]) {
+      await opener.click();
+      const links = view.page.getByRole("dialog").getByRole("link", {name: "Open its run"});
+      check(`${view.size}: a square and a run lead to cells, and those to their run`,
+            await links.count() > 0);
+      await view.page.getByRole("button", {name: "Close"}).click();
+    }
     await view.page.goto(`${link.origin}/#/runs`);
     await view.page.getByRole("region", {name: "Explorations"}).waitFor();
     const hidden = await view.page.locator(".scroll").evaluateAll(

@@ -9,35 +9,80 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/base/text/words.h"
-#include "chaos/explore/record/grid.h"
+#include "chaos/explore/record/cell_labels.h"
+#include "chaos/view/exploration/grid.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "common/json/json.h"
 
 using Catch::Contains;
 using roulette::json;
+using roulette::chaos::explore::Cell;
+using roulette::chaos::explore::CellRule;
+using roulette::chaos::explore::CellTarget;
+using roulette::chaos::explore::CellTrigger;
 using roulette::chaos::explore::Exploration;
 using roulette::chaos::explore::parse_exploration;
 using roulette::chaos::explore::Purpose;
-using roulette::chaos::explore::skipped_words;
+using roulette::chaos::explore::TargetKind;
+using roulette::chaos::explore::Tier;
 using roulette::chaos::judge::VerdictKind;
 using roulette::chaos::record::CellStatus;
+using roulette::chaos::view::cause_of;
+using roulette::chaos::view::result_lines_of;
+using roulette::chaos::view::skipped_words;
+using roulette::chaos::view::summary_of;
 
 namespace {
 
-void add_held_cell(Exploration& to, const std::string& point, const std::string& fault,
-                   const std::string& target) {
-  roulette::chaos::explore::Cell& cell = to.cells.emplace_back();
+Cell& add_held_cell(Exploration& to, const std::string& point, const std::string& fault,
+                    const CellTarget& target) {
+  Cell& cell = to.cells.emplace_back();
   cell.result.id = point + "/" + fault + "/" + std::to_string(to.cells.size());
   cell.result.point = point;
   cell.result.fault = fault;
-  cell.result.victims = target;
+  if (target.kind != TargetKind::Tap && target.kind != TargetKind::Workload) cell.victim = target;
+  cell.result.victims = roulette::chaos::explore::victim_label(cell.victim);
   cell.result.status = CellStatus::Exercised;
   cell.result.run_folder = to.runs.at(1).folder;
-  roulette::chaos::explore::CellRule& rule = cell.rules.emplace_back();
-  rule.kind = fault;
-  if (point != "(chain)") rule.trigger = roulette::chaos::explore::CellTrigger{point};
+  CellRule& rule = cell.rules.emplace_back(CellRule{.kind = fault, .target = target});
+  if (!point.starts_with('(')) rule.trigger = CellTrigger{point};
   cell.sentence = fault + " at " + point;
   to.runs.at(1).cells.push_back(cell.result.id);
+  return cell;
+}
+
+// A second kill, which a pass does not need.
+void add_search_cell(Exploration& to, CellStatus status) {
+  Cell& cell = add_held_cell(to, "db.COMMIT.before", "SIGKILL", {TargetKind::Part, "db"});
+  cell.rules.push_back(cell.rules.front());
+  cell.rules.back().during_recovery = true;
+  cell.tier = Tier::Search;
+  cell.result.status = status;
+}
+
+// "api: killed # 2, disk F 1/3" for each row.
+std::vector<std::string> table_lines(const Exploration& exploration) {
+  std::vector<std::string> out;
+  const auto table = roulette::chaos::view::part_table_of(exploration);
+  for (const auto& row : table.rows) {
+    std::vector<std::string> squares;
+    for (const std::string& column : table.columns) {
+      if (const auto* square = row.at(column))
+        squares.push_back(column + " " + status_row(square->status).sign + " " +
+                          square->count_text());
+    }
+    out.push_back(row.name + ": " + roulette::joined(squares, ", "));
+  }
+  return out;
+}
+
+// Its explore.json as version 14 had it, with these changes.
+roulette::Result<Exploration> as_older(const Exploration& exploration, const json& changes) {
+  json file = json::parse(exploration_json(exploration));
+  file["version"] = 14;
+  file.update(changes);
+  return parse_exploration(file.dump(), "explore.json");
 }
 
 Exploration all_cells_held() {
@@ -48,11 +93,12 @@ Exploration all_cells_held() {
   out.rows = {"db.COMMIT.before", "node.send.answer.before", "(chain)"};
   out.runs.push_back({"runs/a", Purpose::Observe, {}, "pass", "fine", 1, 5});
   out.runs.push_back({"runs/b", Purpose::Cells, {}, "pass", "fine", 6, 70.5});
-  out.runs.push_back({"runs/last", Purpose::Close, {}, "pass", "fine", 77, 0});
-  add_held_cell(out, "node.send.answer.before", "SIGKILL", "sender");
-  add_held_cell(out, "node.send.answer.before", "lose", "");
-  add_held_cell(out, "db.COMMIT.before", "SIGKILL", "db");
-  add_held_cell(out, "(chain)", "evict", "");
+  out.runs.push_back({"runs/last", Purpose::Prepare, {}, "pass", "fine", 77, 4});
+  add_held_cell(out, "node.send.answer.before", "SIGKILL", {TargetKind::Sender})
+      .result.victim_names = {"api"};
+  add_held_cell(out, "node.send.answer.before", "lose-answer", {TargetKind::Tap, "node"});
+  add_held_cell(out, "db.COMMIT.before", "SIGKILL", {TargetKind::Part, "db"});
+  add_held_cell(out, "(chain)", "evict", {TargetKind::Workload, "chain"});
   return out;
 }
 
@@ -77,7 +123,7 @@ bool junit_is_green(const Exploration& exploration) {
 
 }  // namespace
 
-TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run holds each cell") {
+TEST_CASE("an exploration passes, and its JUnit is green, only if a run holds each planned cell") {
   CHECK(verdict_of(all_cells_held()) == VerdictKind::Pass);
   CHECK(junit_is_green(all_cells_held()));
   Exploration narrowed = all_cells_held();
@@ -95,12 +141,21 @@ TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run h
       {VerdictKind::Inconclusive, set_status(CellStatus::NotRun)},
       {VerdictKind::Inconclusive, set_status(CellStatus::Unreachable)},
       {VerdictKind::Inconclusive, set_status(CellStatus::Unproven)},
-      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].verdict = "inconclusive"; }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].verdict = "error"; }},
       {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].cells.pop_back(); }},
       {VerdictKind::Inconclusive, [](Exploration& e) { e.cells[1].result.run_folder = "runs/a"; }},
-      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs.pop_back(); }},
-      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[2].verdict = "inconclusive"; }},
-      {VerdictKind::Inconclusive, [](Exploration& e) { std::swap(e.runs[1], e.runs[2]); }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[2].took_s = 0; }},
+      {VerdictKind::Inconclusive,
+       [](Exploration& e) {
+         e.runs[1].folder.clear();
+         for (Cell& cell : e.cells) cell.result.run_folder.clear();
+       }},
+      {VerdictKind::Inconclusive,
+       [](Exploration& e) {
+         e.cells.clear();
+         add_search_cell(e, CellStatus::Exercised);
+       }},
+      {VerdictKind::Fail, [](Exploration& e) { add_search_cell(e, CellStatus::Suspected); }},
       {VerdictKind::Fail, set_status(CellStatus::Suspected)},
       {VerdictKind::Fail, set_status(CellStatus::Failed)},
       {VerdictKind::Fail, [](Exploration& e) { e.runs[0].verdict = "fail"; }},
@@ -114,12 +169,31 @@ TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run h
   }
 }
 
+TEST_CASE("a pass does not need the search, which is counted apart and is green in JUnit") {
+  Exploration exploration = all_cells_held();
+  for (const CellStatus status :
+       {CellStatus::Exercised, CellStatus::NotRun, CellStatus::Unreachable, CellStatus::Unproven})
+    add_search_cell(exploration, status);
+  exploration.runs[1].verdict = "inconclusive";  // for the fault that is not proven
+  CHECK(verdict_of(exploration) == VerdictKind::Pass);
+  CHECK(summary_of(exploration) ==
+        "No violation was found: 4 of 4 planned cells held; the search held 1 of 4 further cells");
+  CHECK(junit_is_green(exploration));
+  CHECK_THAT(roulette::chaos::view::exploration_junit(exploration), Contains("skipped=\"3\""));
+  CHECK(table_lines(exploration) == table_lines(all_cells_held()));
+  CHECK(roulette::chaos::view::undecided_cells(exploration).empty());
+  add_search_cell(exploration, CellStatus::Failed);
+  CHECK(table_lines(exploration).at(1) == "db: killed F 1/2");
+  CHECK_THAT(summary_of(exploration), Contains("held 1 of 5 further cells, and 1 failed"));
+}
+
 TEST_CASE("explore.json is read back as it was written") {
   Exploration written = with_a_finding();
   written.seed = ~std::uint64_t{0};
   written.cells[2].changes_disk = true;
   written.cells[2].attempts = 2;
-  written.runs[1].spent.stalls_s = 1.5;
+  written.cells[2].tier = Tier::Absences;
+  written.runs[1].cells_s = 1.5;
   written.findings[0].also_runs = {"runs/c"};
   written.observation.steps.emplace_back().point = "db.COMMIT.before";
   const std::string text = exploration_json(written);
@@ -132,7 +206,8 @@ TEST_CASE("explore.json is read back as it was written") {
   CHECK(read->cells[0].result.status == CellStatus::Failed);
   CHECK(read->cells[2].changes_disk);
   CHECK(read->cells[2].attempts == 2);
-  CHECK(read->runs[1].spent.stalls_s == 1.5);
+  CHECK(read->cells[2].tier == Tier::Absences);
+  CHECK(read->runs[1].cells_s == 1.5);
   CHECK(read->findings[0].also_runs == written.findings[0].also_runs);
   CHECK(read->runs[3].purpose == Purpose::Repeat);
 }
@@ -149,7 +224,9 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
     const char* message;
   };
   for (const Damage& damage : std::vector<Damage>{
-           {"/version", 15, "version must be 1 to 14"},
+           {"/version", 16, "version must be 1 to 15"},
+           {"/unapproved", json::array(), "unapproved is not a known key"},
+           {"/runs/0/copy", 0, "runs[0].copy must be at least 1"},
            {"/verdict", "pass", "verdict must be fail"},
            {"/extra", 1, "extra is not a known key"},
            {"/used_s", -1, "used_s must be a number"},
@@ -177,26 +254,14 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
   CHECK(refusal(intact.dump().substr(0, 200)) == "explore.json: the file is not a JSON object");
 }
 
-TEST_CASE("an exploration's text has the grid, each finding with its commands, and the verdict") {
+TEST_CASE("an exploration ends with its findings, its table, three lines and the verdict") {
   Exploration exploration = with_a_finding();
   exploration.cells[2].result.status = CellStatus::Unreachable;
   exploration.cells[2].result.reason = "no operation passed it";
-  exploration.not_planned = {"No pause was planned."};
-  CHECK(roulette::chaos::view::grid_text(exploration, "my runs") == R"(SIGKILL sender
-| SIGKILL db
-| | lose
-. u .  db.COMMIT.before
-F . #  node.send.answer.before
-
-(chain)  # evict
-
-Legend: # held   u not reached   F violated   . no cell
-
-1 cell not reached:
-  - db.COMMIT.before/SIGKILL/3: no operation passed it
-
-Not covered:
-  - No pause was planned.
+  exploration.skipped = {"lag"};
+  CHECK(roulette::chaos::view::result_text(exploration, "my runs") ==
+        R"(1 undecided cell:
+  - db.COMMIT.before/SIGKILL/3, not reached: no operation passed it
 
 Finding 1: no-duplicate-payment, after 42 s
   A payment was made twice. (again in ffffffffffff...:0)
@@ -206,22 +271,124 @@ Finding 1: no-duplicate-payment, after 42 s
   Reproduce: roulette run 'my runs/reproduce-1.yaml'
   Timeline:  roulette explain 'my runs/runs/d'
 
-4 runs in 1 min 16 s. Ended: every cell was tried.
-fail: Found 1 violation: 2 of 4 cells held, 1 violated, 1 not reached.
-)");
+Report:    'my runs/report.html'
+Grid:      roulette explain 'my runs'
+Evidence:  roulette bundle 'my runs'
+
+          killed  messages  other
+api       F 1     .         .
+db        u 1     .         .
+tap node  .       # 1       .
+(chain)   .       .         # 1
+
+Legend: # held   u not reached   F violated   . no cell
+A square has the worst result of its cells (planned faults), and their number.
+Dead and silent are long outages; killed and paused are short ones.
+
+What happened:   A payment was made twice. The fault: SIGKILL at
+                 node.send.answer.before.
+What was tested: 3 of 4 planned faults, with 4 runs in 1 min 16 s.
+What to do next: Fix finding 1, test the fix with `reproduce-1.yaml`, and
+                 explore again.
+)"
+        "fail: Found 1 violation: 2 of 4 planned cells held, 1 violated, 1 not reached; 1 kind of "
+        "fault SKIPPED: lag.\n");
 }
 
-TEST_CASE("a run that failed before its first fault does not count for a finding's rate") {
+TEST_CASE("the explanation of an exploration begins with the grid and what is not covered") {
+  Exploration exploration = all_cells_held();
+  add_search_cell(exploration, CellStatus::NotRun);
+  exploration.not_planned = {"No pause was planned."};
+  CHECK_THAT(roulette::chaos::view::grid_text(exploration, "out"),
+             Catch::StartsWith(R"(SIGKILL sender
+| SIGKILL db
+| | SIGKILL db (search)
+| | | lose-answer
+. # - .  db.COMMIT.before
+# . . #  node.send.answer.before
+
+(chain)  # evict
+
+Legend: # held   - not tried   . no cell
+An empty square has no cell: )") &&
+                 Contains("Not covered:\n  - No pause was planned.\n") &&
+                 Catch::EndsWith("\npass: " + summary_of(exploration) + ".\n"));
+}
+
+TEST_CASE("the table has each cell under its kind of failure and the part that it hit") {
+  Exploration exploration = all_cells_held();
+  const CellTarget api{TargetKind::Part, "api"};
+  add_held_cell(exploration, "(any time)", "SIGKILL", api).tier = Tier::Absences;
+  add_held_cell(exploration, "(any time)", "SIGSTOP", api).tier = Tier::Absences;
+  add_held_cell(exploration, "(any time)", "SIGSTOP", api);
+  add_held_cell(exploration, "(any time)", "SIGKILL", api).tier = Tier::Closing;
+  add_held_cell(exploration, "(any time)", "power-loss", api).changes_disk = true;
+  add_held_cell(exploration, "(any time)", "partition", {TargetKind::Tap, "node"});
+  add_held_cell(exploration, "(client)", "duplicate", {TargetKind::Workload, "client"});
+  // These have not been tried, so only the observation can say whom they will hit.
+  exploration.observation.steps.push_back({.point = "db.COMMIT.before",
+                                           .via = "db",
+                                           .senders = {"api"},
+                                           .receivers = {"db"},
+                                           .after = ""});
+  for (const TargetKind role : {TargetKind::Sender, TargetKind::Receiver})
+    add_held_cell(exploration, "db.COMMIT.before", "SIGKILL", {role}).result.status =
+        CellStatus::NotRun;
+  add_held_cell(exploration, "(any time)", "SIGKILL", {TargetKind::Leader}).result.status =
+      CellStatus::NotRun;
+  exploration.spared_parts = {"cache"};
+  CHECK(table_lines(exploration) ==
+        std::vector<std::string>{"api: dead # 1, silent # 1, killed - 1/3, paused # 1, disk # 1",
+                                 "cache: ", "db: killed - 1/2",
+                                 "tap node: messages # 1, network # 1", "(chain): other # 1",
+                                 "(client): messages # 1", "(part not yet known): killed - 1"});
+}
+
+TEST_CASE("an incomplete exploration says whether another call can complete it") {
+  Exploration exploration = all_cells_held();
+  exploration.cells[1].result.status = CellStatus::NotRun;
+  exploration.left_s = 30;
+  CHECK(result_lines_of(exploration).next ==
+        "This is not a pass. Explore again for the 1 remaining cell (about 30 s).");
+  exploration.cells[2].result.status = CellStatus::Unreachable;
+  exploration.cells[2].attempts = roulette::chaos::explore::kMostAttempts;
+  CHECK(result_lines_of(exploration).happened ==
+        "No violation was found, but 1 cell could not be decided.");
+}
+
+TEST_CASE("a run that is under way counts neither as a run nor for a rate") {
+  Exploration exploration = with_a_finding();
+  exploration.ending.clear();
+  const std::string cause = cause_of(exploration, exploration.findings[0]);
+  exploration.runs.push_back({"", Purpose::Repeat, exploration.findings[0].cells, "error", ""});
+  CHECK(cause_of(exploration, exploration.findings[0]) == cause);
+  CHECK_THAT(result_lines_of(exploration).tested, Contains("with 4 runs"));
+  CHECK_THAT(roulette::chaos::view::exploration_html(exploration), Contains("running</td>"));
+}
+
+TEST_CASE("a cell and its run link to each other in the report") {
+  CHECK_THAT(roulette::chaos::view::exploration_html(with_a_finding()),
+             Contains(R"(<a href="#run-4">run&nbsp;4</a></td></tr>)") &&
+                 Contains(R"(<td>repeat</td><td><a href="#cell-1">1</a></td>)") &&
+                 Contains(R"(<a href="runs/d/"><code>runs/d</code></a>)"));
+}
+
+TEST_CASE("a finding without cells suspects earlier faults only if its copy has had any") {
+  Exploration exploration = with_a_finding();
+  exploration.findings[0].cells.clear();
+  CHECK_THAT(cause_of(exploration, exploration.findings[0]), Contains("an earlier fault"));
+  exploration.runs[2].copy = 2;
+  CHECK(cause_of(exploration, exploration.findings[0]) == "It happened before any fault.");
+}
+
+TEST_CASE("a run that failed regardless of its faults does not count for a finding's rate") {
   Exploration exploration = with_a_finding();
   exploration.runs.push_back(exploration.runs.back());
   exploration.runs[4].folder = "runs/e";
   exploration.runs[4].failed_early = true;
   CHECK(cause_of(exploration, exploration.findings[0]) ==
-        "So far it has failed in 1 of 1 run of this cell alone (1 more run failed before any "
-        "fault):");
-  exploration.runs[3].failed_early = true;
-  CHECK_THAT(cause_of(exploration, exploration.findings[0]),
-             Contains("before any fault, in 2 runs") && !Contains("alone"));
+        "So far it has failed in 1 of 1 run of this cell alone (1 more run failed for another "
+        "cause):");
 }
 
 TEST_CASE("a finding is caused by its cell alone only if each of three runs has failed") {
@@ -239,33 +406,42 @@ TEST_CASE("a finding is caused by its cell alone only if each of three runs has 
   CHECK_THAT(cause(), Catch::EndsWith(" (2 more runs ended inconclusive):"));
 }
 
-TEST_CASE("a finding that was not repeated says how often its suspect was run again") {
+TEST_CASE("a finding that was not repeated says how often its likeliest cell was run again") {
   Exploration exploration = with_a_finding();
   exploration.findings[0].repeated_run.clear();
   const auto cause = [&exploration] { return cause_of(exploration, exploration.findings[0]); };
-  const std::string without_rate = "It was seen once, and has not been repeated. Suspected:";
   exploration.runs.back().verdict = "error";
-  CHECK(cause() == without_rate);
+  CHECK(cause() == "It has not been repeated. The likeliest cause:");
   exploration.runs.back().verdict = "inconclusive";
-  CHECK_THAT(cause(), Contains("and 1 run of this cell alone ended inconclusive"));
   exploration.runs.push_back(exploration.runs.back());
   exploration.runs.back().folder = "runs/e";
   exploration.runs.back().verdict = "pass";
-  CHECK_THAT(cause(), Contains("0 of 1 run of this cell alone (1 more run ended inconclusive)."));
-  exploration.runs.back().verdict = "fail";
-  CHECK_THAT(cause(), Contains("0 of 1 run") && Contains("1 run failed for an unclear cause"));
+  CHECK(cause() ==
+        "It has not been repeated in 1 run of this cell alone (1 more run ended inconclusive). The "
+        "likeliest cause:");
 }
 
-TEST_CASE("an exploration of an earlier version needs no closing run, and keeps its keys") {
-  Exploration older = all_cells_held();
-  older.version = 2;
-  older.older = roulette::chaos::explore::OlderFormat{true};
-  older.runs.pop_back();
-  CHECK(verdict_of(older) == VerdictKind::Pass);
-  CHECK_THAT(exploration_json(older), !Contains("spent") && !Contains("waited_ms") &&
-                                          !Contains("left_s") && !Contains("waivers"));
-  older.runs.back().verdict = "fail";
-  CHECK(verdict_of(older) == VerdictKind::Fail);
+TEST_CASE("an exploration of an earlier version keeps its limits, and has no unknown key") {
+  Exploration exploration = all_cells_held();
+  for (auto& run : exploration.runs) run.copy = 1;
+  const auto older = as_older(exploration, {{"unapproved", json::array({"SIGSTOP"})},
+                                            {"untried_recoveries", json::array({"api"})}});
+  REQUIRE(older.ok());
+  CHECK_THAT(summary_of(*older), Contains("NOT APPROVED: SIGSTOP") &&
+                                     Contains("in the recovery of api") &&
+                                     Contains("ONLY ON COPIES"));
+  CHECK_THAT(exploration_json(*older), Contains("untried_recoveries"));
+  CHECK_FALSE(as_older(exploration, {{"note", 1}}).ok());
+}
+
+TEST_CASE("an earlier version excuses a missed second fault only if that has held elsewhere") {
+  Exploration exploration = all_cells_held();
+  add_search_cell(exploration, CellStatus::Unreachable);
+  CHECK_FALSE(have_all_held(as_older(exploration, json::object()).value()));
+  add_search_cell(exploration, CellStatus::Exercised);
+  CHECK(have_all_held(as_older(exploration, json::object()).value()));
+  add_search_cell(exploration, CellStatus::Unproven);
+  CHECK_FALSE(have_all_held(as_older(exploration, json::object()).value()));
 }
 
 TEST_CASE("the summary of an exploration repeats what a run waived outside its file") {
@@ -284,83 +460,40 @@ TEST_CASE("a summary without a violation names what was left out or could not be
   const bool is_complete = GENERATE(true, false);
   if (!is_complete) exploration.cells[1].result.status = CellStatus::NotRun;
   exploration.skipped = {"lag"};
-  exploration.unapproved = {"SIGSTOP"};
   exploration.spared_parts = {"db"};
   exploration.observation.not_intercepted = {"api"};
   exploration.observation.rare = {"db.fsync.before", "db.fsync.after"};
   exploration.untested = "lost blocks not tested";
   CHECK_THAT(summary_of(exploration),
-             Catch::EndsWith("; 1 kind of fault SKIPPED: lag; kinds of fault NOT APPROVED: SIGSTOP"
+             Catch::EndsWith("; 1 kind of fault SKIPPED: lag"
                              "; parts NOT HIT: db; system calls and power loss of api not tested"
                              "; 2 rare points not tested; lost blocks not tested"));
 }
 
-TEST_CASE("a pass names the parts whose recovery has untried system calls") {
-  Exploration exploration = all_cells_held();
-  exploration.untried_recoveries = {"api", "db"};
-  CHECK_THAT(summary_of(parse_exploration(exploration_json(exploration), "explore.json").value()),
-             Catch::EndsWith("; some system calls in the recovery of api, db not tested"));
-}
-
-TEST_CASE("a pass counts the points at which no takeover was tested") {
-  Exploration exploration = all_cells_held();
-  exploration.untried_takeovers = {"db.lock.answer.before", "node.pay.request.before"};
-  CHECK_THAT(summary_of(parse_exploration(exploration_json(exploration), "explore.json").value()),
-             Catch::EndsWith("; a takeover at 2 points not tested"));
-}
-
-TEST_CASE("a run's copy is one that --copies can make") {
-  Exploration exploration = all_cells_held();
-  for (const std::uint32_t copy : {0U, 1U, 16U, 17U}) {
-    for (auto& run : exploration.runs) run.copy = copy;
-    CHECK(parse_exploration(exploration_json(exploration), "explore.json").ok() ==
-          (copy == 1 || copy == 16));
-  }
-}
-
-TEST_CASE("every summary of an exploration on copies names their limit") {
-  Exploration unclosed = all_cells_held(), unexplained = with_a_finding();
-  unclosed.runs.pop_back();
-  unexplained.findings.clear();
-  for (Exploration exploration : {all_cells_held(), unclosed, with_a_finding(), unexplained}) {
-    CHECK_THAT(summary_of(exploration), !Contains("ONLY ON COPIES"));
-    for (auto& run : exploration.runs) run.copy = 1;
-    CHECK_THAT(summary_of(exploration), Contains("ONLY ON COPIES"));
-  }
-}
-
-TEST_CASE("the result lists what took the time, the longest first") {
-  Exploration exploration = all_cells_held();
-  CHECK(time_uses_of(exploration).empty());
-  exploration.runs[1].spent = {.points_s = 20, .between_s = 50};
-  const std::vector<std::string> uses = time_uses_of(exploration);
-  REQUIRE(uses.size() == 3);  // the last is the observing run
-  CHECK(uses[0].starts_with("50 s"));
-  CHECK(uses[1].starts_with("20 s"));
-}
-
 TEST_CASE("a square of an exploration shows its worst cell, and no cell is left out") {
   Exploration exploration = all_cells_held();
-  add_held_cell(exploration, "node.send.answer.before", "SIGKILL", "sender");
+  add_held_cell(exploration, "node.send.answer.before", "SIGKILL", {TargetKind::Sender});
   exploration.cells.back().result.status = CellStatus::Unproven;
-  add_held_cell(exploration, "node.send.answer.before", "SIGKILL", "sender");
-  add_held_cell(exploration, "not.in.rows", "lose", "");
-  const roulette::chaos::explore::Grid grid = grid_of(exploration);
+  add_held_cell(exploration, "node.send.answer.before", "SIGKILL", {TargetKind::Sender});
+  add_held_cell(exploration, "not.in.rows", "lose-answer", {TargetKind::Tap, "node"});
+  const auto grid = roulette::chaos::view::grid_of(exploration);
   REQUIRE(grid.rows.size() == 3);
-  const roulette::chaos::explore::Square* square = grid.rows[1].at("SIGKILL sender");
+  const auto* square = grid.rows[1].at("SIGKILL sender");
   REQUIRE(square != nullptr);
   CHECK(square->status == CellStatus::Unproven);
   CHECK(square->cells == std::vector<std::size_t>{4, 0, 5});
-  CHECK(grid.rows[2].point == "not.in.rows");
+  CHECK(grid.rows[2].name == "not.in.rows");
 }
 
 TEST_CASE("an exploration's grid that is too wide for the terminal is drawn in parts") {
   Exploration exploration = all_cells_held();
   for (int i = 0; i < 40; ++i)
-    add_held_cell(exploration, std::string(55, 'p'), "pause", "part" + std::to_string(i));
-  const std::string text = roulette::chaos::view::grid_text(exploration, "out");
+    add_held_cell(exploration, std::string(55, 'p'), "SIGSTOP",
+                  {TargetKind::Part, "part" + std::to_string(i)});
+  std::string text = roulette::chaos::view::grid_text(exploration, "out");
+  text.resize(text.find("Legend"));
   for (const std::string& line : roulette::chaos::split_at(text, '\n')) CHECK(line.size() <= 80);
-  CHECK(std::ranges::count(text, '#') == 44 + 1);  // one is in the legend
+  CHECK(std::ranges::count(text, '#') == 44);
 }
 
 TEST_CASE("a failed run of an exploration is shown even if it has no finding") {
@@ -400,6 +533,7 @@ TEST_CASE("text from a service stays text in every view of an exploration") {
     cell.sentence = cell.result.fault = cell.result.reason = text;
   }
   exploration.cells[1].result.status = CellStatus::Unproven;
+  exploration.cells[0].result.victim_names = exploration.spared_parts = {text};
   for (const std::string& markup : {roulette::chaos::view::exploration_html(exploration),
                                     roulette::chaos::view::exploration_junit(exploration)}) {
     CHECK_THAT(markup, Contains("&lt;x a=&quot;") && !Contains("<x") && !Contains("\x1b") &&
@@ -407,5 +541,7 @@ TEST_CASE("text from a service stays text in every view of an exploration") {
   }
   CHECK_THAT(roulette::chaos::view::exploration_junit(exploration), !Contains("\xef\xbf\xbf"));
   CHECK_THAT(roulette::chaos::view::grid_text(exploration, "out"),
+             Contains("<x a=") && !Contains("\x1b"));
+  CHECK_THAT(roulette::chaos::view::result_text(exploration, "out"),
              Contains("<x a=") && !Contains("\x1b"));
 }

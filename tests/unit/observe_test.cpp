@@ -12,9 +12,9 @@
 
 #include "chaos/base/text/words.h"
 #include "chaos/explore/cell_drafts.h"
-#include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/plan.h"
+#include "chaos/view/exploration/diagram.h"
 #include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -644,13 +644,13 @@ TEST_CASE("an observation is drawn, and survives its JSON form") {
                                 run.send(8080, 1);
                               })
                                .value();
-  CHECK(diagram_text(seen) ==
+  CHECK(view::diagram_text(seen) ==
         "          (client)    api         node\n"
         "    2 ms  |           *           |  api.fsync(journal) (hand-over)\n"
         "    3 ms  |           |==========>|  node.submit.request IRREVERSIBLE\n"
         "    4 ms  |           |<==========|  node.submit.answer IRREVERSIBLE\n"
         "    5 ms  |<----------|           |  api.send(8080) (hand-over)\n");
-  CHECK_THAT(diagram_svg(seen), Contains(">node.submit.answer IRREVERSIBLE</text>"));
+  CHECK_THAT(view::diagram_svg(seen), Contains(">node.submit.answer IRREVERSIBLE</text>"));
   json stored = observation_json(seen);
   CHECK(parse_observation(stored).value() == seen);
   stored["steps"][0]["occurrence"] = -1;
@@ -667,10 +667,10 @@ TEST_CASE("names stay text in a diagram, which is never wider than 100 columns")
     step.via = std::to_string(i) + name;
     step.irreversible = true;
   }
-  const std::string text = diagram_text(seen);
+  const std::string text = view::diagram_text(seen);
   CHECK(text.find('\x1b') == std::string::npos);
   for (const std::string& line : split_at(text, '\n')) CHECK(line.size() <= 100);
-  CHECK_THAT(diagram_svg(seen), !Contains("<b>") && Contains("&lt;b"));
+  CHECK_THAT(view::diagram_svg(seen), !Contains("<b>") && Contains("&lt;b"));
 }
 
 }  // namespace

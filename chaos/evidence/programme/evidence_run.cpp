@@ -18,11 +18,11 @@
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/yaml_tree.h"
-#include "chaos/explore/record/grid.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_delays.h"
 #include "chaos/judge/run_journal.h"
+#include "chaos/view/exploration/sentences.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
@@ -268,8 +268,7 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
   if (const std::string hit = judge::strength_in_brief(found->strength, found->operation);
       !hit.empty())
     out.verdict.headline += "; " + hit;
-  out.verdict.headline +=
-      explore::skipped_words(found->skipped) + explore::untested_words(*exploration);
+  out.verdict.headline += view::skipped_words(found->skipped) + view::untested_words(*exploration);
   // The logs count only now that the whole bundle is authentic.
   for (std::size_t i = 0; i < exploration->runs.size(); ++i) {
     if (!has_verdict(exploration->runs[i])) continue;

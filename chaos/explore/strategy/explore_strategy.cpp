@@ -18,9 +18,7 @@
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/explore/findings.h"
 #include "chaos/explore/follow_ups.h"
-#include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/programs.h"
-#include "chaos/explore/record/grid.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/results.h"
 #include "chaos/explore/schedule.h"
@@ -33,6 +31,8 @@
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/strength.h"
 #include "chaos/targets/agent/kept_agents.h"
+#include "chaos/view/exploration/diagram.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
@@ -92,7 +92,7 @@ class ExploreStrategy final : public engine::Strategy {
   void print_plan(const char* heading) const;
   void add_strength(const judge::Verdict& verdict);
   [[nodiscard]] Status save();
-  void print_next_steps() const;
+  void print_how_to_continue() const;
 
   const ExploreOptions& options_;
   const experiment::Experiment& explored_;
@@ -356,8 +356,8 @@ Status ExploreStrategy::take_failure(const Trial& trial, const RunOutcome& outco
     if (!record_failure(trial.run, outcome, state_)) return {};
     const ExplorationFinding& found = state_.findings.back();
     std::cerr << "\nFinding " << state_.findings.size() << ": "
-              << unmasked(explanation_of(state_, found)) << "\n";
-    for (const std::string& cell : sentences_of(state_, found.cells))
+              << unmasked(view::explanation_of(state_, found)) << "\n";
+    for (const std::string& cell : view::sentences_of(state_, found.cells))
       std::cerr << "The likeliest cause, which is now repeated: " << cell << std::endl;
     return {};
   }
@@ -380,7 +380,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.skipped = scope_.skipped;
   state_.spared_parts = scope_.spared_parts;
   state_.untested = first_untested(workload_, scope_);
-  std::cerr << "\n" << diagram_text(state_.observation) << "\n";
+  std::cerr << "\n" << view::diagram_text(state_.observation) << "\n";
   add_and_warn(plan_cells(explored_, scope_, workload_, state_.observation));
   add_cells({{}, unwatched_servers(explored_)}, state_);
   waive_untapped(explored_, scope_, state_.waivers);
@@ -415,14 +415,11 @@ void ExploreStrategy::print_plan(const char* heading) const {
 
 // ---- the end ----
 
-void ExploreStrategy::print_next_steps() const {
-  std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
-            << "evidence: " << shell_word(options_.program) << " bundle "
-            << shell_word(folder_.path) << "\n";
+void ExploreStrategy::print_how_to_continue() const {
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, &Cell::is_open));
   const bool repeats = next_repetition(state_, options_.keep_going).has_value();
   if ((open == 0 && !repeats) || fails_without_faults(state_)) return;
-  std::cerr << "next:     ";
+  std::cerr << "\nto continue: ";
   if (approval_used_up_) std::cerr << "have more minutes approved (`govern plan --explore`), then ";
   const char* how = has_reproduction(state_) ? "with --keep-going" : "again";
   if (repeats)
@@ -443,9 +440,9 @@ Result<int> ExploreStrategy::conclude() {
       return Error{ErrorKind::Preflight, "--junit: " + kept.error().message};
   }
   if (options_.json) std::cout << exploration_json(state_) << std::flush;
+  print_how_to_continue();
   std::ostream& screen = options_.json ? std::cerr : std::cout;
-  screen << "\n" << unmasked(view::grid_text(state_, folder_.path, strength)) << std::flush;
-  print_next_steps();
+  screen << "\n" << unmasked(view::result_text(state_, folder_.path)) << std::flush;
   return judge::verdict_exit_code(verdict_of(state_));
 }
 

@@ -5,8 +5,9 @@
 #include "chaos/base/html/markup.h"
 #include "chaos/base/html/page.h"
 #include "chaos/base/text/duration_text.h"
-#include "chaos/explore/observe/diagram.h"
-#include "chaos/explore/record/grid.h"
+#include "chaos/view/exploration/diagram.h"
+#include "chaos/view/exploration/grid.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 
@@ -65,39 +66,6 @@ std::string run_link(const explore::Exploration& exploration, const std::string&
 
 // ---- sections ----
 
-std::string next_step(const explore::Exploration& exploration) {
-  switch (explore::verdict_of(exploration)) {
-    case judge::VerdictKind::Pass:
-      return "Read what was not covered, below. To keep this result as evidence, sign it with "
-             "`roulette bundle`.";
-    case judge::VerdictKind::Inconclusive:
-      return "This is not a pass. Call `roulette explore` again for the cells that are left. A "
-             "doubt that lasts needs the change that is named below.";
-    case judge::VerdictKind::Fail:
-      break;
-  }
-  const bool has_remedy = !exploration.findings.empty() && !exploration.findings[0].remedy.empty();
-  return (has_remedy ? explore::as_sentence(exploration.findings[0].remedy)
-                     : "Read the failure below, and fix its cause.") +
-         " Then explore again.";
-}
-
-// A finding is described by the plain summary of the run that showed it, and by its first cause.
-std::string what_happened(const explore::Exploration& exploration) {
-  std::string tally = explore::summary_of(exploration) + ".";
-  if (exploration.findings.empty()) return tally;
-  const explore::ExplorationFinding& finding = exploration.findings.front();
-  const auto run =
-      std::ranges::find(exploration.runs, explore::run_of(finding), &explore::RunEntry::folder);
-  if (run == exploration.runs.end() || run->summary.empty()) return tally;
-  std::string out = explore::as_sentence(explore::with_short_hashes(run->summary));
-  if (!finding.repeated_run.empty() && finding.cells.size() == 1) {
-    for (const std::string& cell : explore::sentences_of(exploration, finding.cells))
-      out += " The fault: " + explore::as_sentence(cell);
-  }
-  return out + " " + tally;
-}
-
 std::string command_block(const std::string& words, const std::string& command,
                           const std::string& path) {
   if (path.empty()) return "";
@@ -109,33 +77,33 @@ std::string findings_section(const explore::Exploration& exploration) {
   std::string out;
   std::size_t number = 0;
   for (const explore::ExplorationFinding& finding : exploration.findings) {
-    out += tag("h3", formatted("Finding %zu: ", ++number) + code(explore::name_of(finding)));
+    out += tag("h3", formatted("Finding %zu: ", ++number) + code(name_of(finding)));
     std::string seen = "Found after " + duration_text(finding.after_s) + ", in " +
                        run_link(exploration, finding.first_run);
     if (!finding.repeated_run.empty())
       seen += "; repeated in " + run_link(exploration, finding.repeated_run);
     out += tag("p", seen + ".", styled("note")) +
-           tag("p", prose(explore::explanation_of(exploration, finding))) +
-           tag("p", escaped(explore::cause_of(exploration, finding))) +
-           bullet_list(explore::sentences_of(exploration, finding.cells));
+           tag("p", prose(explanation_of(exploration, finding))) +
+           tag("p", escaped(cause_of(exploration, finding))) +
+           bullet_list(sentences_of(exploration, finding.cells));
     if (!finding.also_runs.empty())
-      out += tag("p", escaped(explore::recurrence_of(finding))) +
-             bullet_list(explore::sentences_of(exploration, finding.also_cells));
+      out += tag("p", escaped(recurrence_of(finding))) +
+             bullet_list(sentences_of(exploration, finding.also_cells));
     if (!finding.remedy.empty())
       out += tag("p", "<b>To fix it:</b> " + prose(finding.remedy), styled("remedy"));
     out += command_block("To reproduce it", "roulette run ", finding.reproduction) +
-           command_block("For its timeline", "roulette explain ", explore::run_of(finding));
+           command_block("For its timeline", "roulette explain ", run_of(finding));
   }
-  for (const explore::RunEntry& run : explore::unexplained_failures(exploration))
+  for (const explore::RunEntry& run : unexplained_failures(exploration))
     out += tag("h3", "A failure in " + run_link(exploration, run.folder)) +
-           tag("p", prose(explore::as_sentence(run.summary))) +
+           tag("p", prose(as_sentence(run.summary))) +
            command_block("For its timeline", "roulette explain ", run.folder);
   return out;
 }
 
 // The points at which the cells of a finding injected their faults.
-explore::DiagramMarks finding_marks(const explore::Exploration& exploration) {
-  explore::DiagramMarks marks;
+DiagramMarks finding_marks(const explore::Exploration& exploration) {
+  DiagramMarks marks;
   for (std::size_t i = 0; i < exploration.findings.size(); ++i) {
     for (const explore::Cell& cell : exploration.cells) {
       if (std::ranges::count(exploration.findings[i].cells, cell.result.id) > 0)
@@ -147,7 +115,7 @@ explore::DiagramMarks finding_marks(const explore::Exploration& exploration) {
 
 std::string operation_section(const explore::Exploration& exploration) {
   const explore::Observation& observation = exploration.observation;
-  const std::string diagram = explore::diagram_svg(observation, finding_marks(exploration));
+  const std::string diagram = diagram_svg(observation, finding_marks(exploration));
   std::string out;
   if (!diagram.empty())
     out = tag("p", "The points that an operation passes, from " +
@@ -164,16 +132,20 @@ std::string operation_section(const explore::Exploration& exploration) {
   return out;
 }
 
-std::string square_link(const explore::Exploration& exploration, const explore::Square& square) {
+std::string cell_address(std::size_t index) {
+  return attribute("href", formatted("#cell-%zu", index + 1));
+}
+
+std::string square_link(const explore::Exploration& exploration, const Square& square,
+                        bool has_count = false) {
   const Look look = look_of(square.status);
   const std::string title = joined(square.cells, "; ", [&](std::size_t i) {
     const explore::Cell& cell = exploration.cells[i];
     return std::string(status_row(cell.result.status).word) + ": " + cell.sentence;
   });
-  return tag("a", look.sign,
+  return tag("a", look.sign + (has_count ? " " + square.count_text() : ""),
              styled("square " + look.tone) + " " + attribute("title", title) + " " +
-                 attribute("aria-label", title) + " " +
-                 attribute("href", formatted("#cell-%zu", square.cells.front() + 1)));
+                 attribute("aria-label", title) + " " + cell_address(square.cells.front()));
 }
 
 // Lets a narrow screen break a point's name at its dots.
@@ -183,45 +155,66 @@ std::string point_name(const std::string& point) {
   return tag("code", out);
 }
 
-std::string grid_section(const explore::Exploration& exploration, const explore::Grid& grid) {
+std::string grid_rows(const explore::Exploration& exploration, const Grid& grid, bool has_counts) {
+  return joined(grid.rows, "\n", [&](const GridRow& row) {
+    std::string line = tag("th", point_name(row.name), "scope=\"row\"");
+    for (const std::string& column : grid.columns) {
+      const Square* square = row.at(column);
+      line += tag("td", square == nullptr ? "" : square_link(exploration, *square, has_counts));
+    }
+    return tag("tr", line);
+  });
+}
+
+std::string legend_list(const explore::Exploration& exploration) {
+  const std::vector<record::CellResult> cells = results_of(exploration);
+  std::string items;
+  for (const record::CellStatusRow& row : record::cell_statuses()) {
+    if (count_cells(cells, row.status) == 0) continue;
+    const Look look = look_of(row.status);
+    items += tag("li", tag("span", look.sign, styled("square " + look.tone)) + " " +
+                           tag("b", escaped(row.word)) + ": " + meaning_of(row.status));
+  }
+  return tag("ul", items, styled("squares legend"));
+}
+
+std::string parts_section(const explore::Exploration& exploration) {
+  const Grid table = part_table_of(exploration);
+  if (table.columns.empty()) return "";
+  std::vector<std::string> heads = table.columns;
+  heads.insert(heads.begin(), "target");
+  return table_of("Parts and kinds of failure", heads, grid_rows(exploration, table, true),
+                  "grid parts") +
+         tag("p", std::string(kPartTableNote) + " An empty square has no cell.", styled("note")) +
+         legend_list(exploration);
+}
+
+std::string grid_section(const explore::Exploration& exploration) {
   if (exploration.cells.empty()) return "";
+  const Grid grid = grid_of(exploration);
   std::vector<std::string> heads{"point"};
   for (const std::string& column : grid.columns) heads.push_back(tag("span", escaped(column)));
-  std::string rows;
-  for (const explore::GridRow& row : grid.rows) {
-    std::string line = tag("th", point_name(row.point), "scope=\"row\"");
-    for (const std::string& column : grid.columns) {
-      const explore::Square* square = row.at(column);
-      line += tag("td", square == nullptr ? "" : square_link(exploration, *square));
-    }
-    rows += tag("tr", line) + "\n";
-  }
-  std::string out = tag("p",
-                        "A cell is one fault at one point. Select a square to see its cell. A "
-                        "square with several cells shows the worst result.");
-  if (!rows.empty()) out += table_of("Points and faults", heads, rows, "grid");
-  for (const explore::GridRow& row : grid.without_point) {
-    const std::string items = joined(row.squares, "", [&](const explore::Square& square) {
+  std::string out = tag("p", std::string("Select a square to see its cell. ") + kGridNote);
+  if (!grid.rows.empty())
+    out += table_of("Points and faults", heads, grid_rows(exploration, grid, false), "grid");
+  for (const GridRow& row : grid.without_point) {
+    const std::string items = joined(row.squares, "", [&](const Square& square) {
       return tag("li", square_link(exploration, square) + " " + escaped(square.column));
     });
-    out += tag("h3", escaped(row.point)) + tag("ul", items, styled("squares"));
+    out += tag("h3", escaped(row.name)) + tag("ul", items, styled("squares"));
   }
-  const std::string legend = joined(record::cell_statuses(), "", [](const auto& row) {
-    const Look look = look_of(row.status);
-    return tag("li", tag("span", look.sign, styled("square " + look.tone)) + " " +
-                         tag("b", escaped(row.word)) + ": " + explore::meaning_of(row.status));
-  });
-  return out + tag("h3", "Legend") + tag("ul", legend, styled("squares legend"));
+  return out;
 }
 
 std::string cell_row(const explore::Exploration& exploration, std::size_t index) {
   const explore::Cell& cell = exploration.cells[index];
   const record::CellResult& result = cell.result;
-  const std::string detail = code(result.id) + (result.reason.empty() ? "" : "<br>");
+  const std::string detail =
+      formatted("cell %zu (%s): ", index + 1, tier_name(cell.tier)) + code(result.id) + "<br>";
   return tag("tr",
              result_column(look_of(result.status), status_row(result.status).word) +
                  tag("td", prose(cell.sentence) + "<br>" + tag("span", detail, styled("note")) +
-                               tag("b", prose(explore::with_short_hashes(result.reason)))) +
+                               tag("b", prose(with_short_hashes(result.reason)))) +
                  tag("td", run_link(exploration, result.run_folder)),
              attribute("id", formatted("cell-%zu", index + 1))) +
          "\n";
@@ -237,31 +230,40 @@ std::string cells_section(const explore::Exploration& exploration) {
   return table_of("Every cell, the worst result first", {"result", "fault", "decided in"}, rows);
 }
 
-std::string runs_section(const explore::Exploration& exploration) {
+std::string run_row(const explore::Exploration& exploration, std::size_t index) {
+  const explore::RunEntry& run = exploration.runs[index];
+  const std::string name = std::to_string(index + 1);
+  const std::string folder =
+      run.folder.empty() ? "" : tag("a", code(run.folder), attribute("href", run.folder + "/"));
+  const std::string cells = joined(cells_named(exploration, run.cells), " ", [](std::size_t i) {
+    return tag("a", std::to_string(i + 1), cell_address(i));
+  });
+  const bool is_running = is_under_way(exploration, index);
+  return tag("tr",
+             tag("td", name) +
+                 tag("td", prose(run.summary) + "<br>" + tag("span", folder, styled("note"))) +
+                 result_column(look_of(run.verdict), is_running ? "running" : run.verdict) +
+                 tag("td", explore::purpose_name(run.purpose)) + tag("td", cells) +
+                 tag("td", is_running ? "" : duration_text(run.took_s)),
+             attribute("id", "run-" + name)) +
+         "\n";
+}
+
+std::string runs_section(const explore::Exploration& exploration, const std::string& strength) {
   std::string rows;
-  std::size_t number = 0;
-  for (const explore::RunEntry& run : exploration.runs) {
-    const std::string name = std::to_string(++number);
-    rows +=
-        tag("tr",
-            tag("td", name) +
-                tag("td",
-                    prose(run.summary) + "<br>" + tag("span", code(run.folder), styled("note"))) +
-                result_column(look_of(run.verdict), run.verdict) +
-                tag("td", explore::purpose_name(run.purpose)) +
-                tag("td", std::to_string(run.cells.size())) + tag("td", duration_text(run.took_s)),
-            attribute("id", "run-" + name)) +
-        "\n";
-  }
+  for (std::size_t i = 0; i < exploration.runs.size(); ++i) rows += run_row(exploration, i);
   if (rows.empty()) return "";
-  return table_of("Every run, in order",
+  const std::string together =
+      strength.empty() ? "" : " All runs together: " + as_sentence(strength);
+  return tag("p", prose(effort_of(exploration) + together)) +
+         table_of("Every run, in order",
                   {"run", "result and folder", "verdict", "purpose", "cells", "duration"}, rows) +
          tag("p", prose("Each folder is an ordinary run: `roulette report RUN` writes its own "
                         "report, with timelines and the proof of each fault."));
 }
 
 std::string gaps_section(const explore::Exploration& exploration) {
-  return bullet_list(explore::not_covered(exploration)) +
+  return bullet_list(not_covered(exploration)) +
          tag("p",
              "The verdict covers only the cells on this page. It says nothing about other points, "
              "other faults, other combinations of faults, or a heavier load.");
@@ -269,25 +271,14 @@ std::string gaps_section(const explore::Exploration& exploration) {
 
 }  // namespace
 
-html::FirstScreen exploration_first_screen(const explore::Exploration& exploration,
-                                           const std::string& strength) {
+html::FirstScreen exploration_first_screen(const explore::Exploration& exploration) {
   const std::string word = judge::verdict_name(explore::verdict_of(exploration));
-  const std::vector<record::CellResult> cells = explore::results_of(exploration);
-  std::vector<std::string> counts;
-  for (const record::CellStatusRow& row : record::cell_statuses()) {
-    if (const std::size_t count = count_cells(cells, row.status); count > 0)
-      counts.push_back(std::to_string(count) + " " + std::string(row.word));
-  }
-  const std::string planned =
-      "The plan has " + counted(cells.size(), "cell") +
-      ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
-  const std::string tested =
-      strength.empty() ? "" : "All runs together: " + explore::as_sentence(strength) + " ";
+  const ResultLines lines = result_lines_of(exploration);
   return {.tone = html::tone_of(word),
           .result = word,
-          .happened = html::with_amounts_in_btc(what_happened(exploration)),
-          .strength = (cells.empty() ? "" : planned) + tested + explore::effort_of(exploration),
-          .next = next_step(exploration)};
+          .happened = html::with_amounts_in_btc(lines.happened),
+          .strength = lines.tested + limits_of(exploration) + ".",
+          .next = lines.next};
 }
 
 std::string exploration_html(const explore::Exploration& exploration, const std::string& strength) {
@@ -298,13 +289,15 @@ std::string exploration_html(const explore::Exploration& exploration, const std:
        .note_html = "Exploration " + code(exploration.id) + ", seed " +
                     std::to_string(exploration.seed) + ", of the experiment with SHA-256 " +
                     code(exploration.experiment_sha256) + ".",
-       .first = exploration_first_screen(exploration, strength),
-       .sections = {{"findings", "Findings", findings_section(exploration), false},
-                    {"operation", "One operation", operation_section(exploration), !has_finding},
-                    {"grid", "What was tried",
-                     grid_section(exploration, explore::grid_of(exploration)), has_finding},
+       .first = exploration_first_screen(exploration),
+       .sections = {{"parts", "What was tried", parts_section(exploration), false},
+                    {"findings", "Findings", findings_section(exploration), false},
+                    {"undecided", "Undecided cells", bullet_list(undecided_cells(exploration)),
+                     false},
                     {"not-covered", "What was not covered", gaps_section(exploration), has_finding},
-                    {"runs", "Runs", runs_section(exploration)},
+                    {"operation", "One operation", operation_section(exploration), !has_finding},
+                    {"grid", "Each point and fault", grid_section(exploration)},
+                    {"runs", "Runs", runs_section(exploration, strength)},
                     {"cells", "Cells", cells_section(exploration)}},
        .source = "explore.json"});
 }

@@ -1,6 +1,6 @@
 // An exploration as JUnit XML. See views.h.
-#include "chaos/explore/record/grid.h"
 #include "chaos/record/cell_suites.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 
@@ -10,7 +10,7 @@ namespace {
 using record::CellResult;
 using record::CellStatus;
 
-constexpr char kSummarySuite[] = "(exploration)";
+constexpr char kSummarySuite[] = "(exploration)", kSearchSuite[] = "(search)";
 
 CellResult summary_case(const std::string& name, CellStatus status, const std::string& message) {
   CellResult out;
@@ -28,24 +28,22 @@ CellResult verdict_case(const explore::Exploration& exploration) {
                             : verdict == judge::VerdictKind::Fail ? CellStatus::Failed
                                                                   : CellStatus::Unproven;
   return summary_case("verdict", status,
-                      std::string(judge::verdict_name(verdict)) + ": " +
-                          explore::summary_of(exploration) +
+                      std::string(judge::verdict_name(verdict)) + ": " + summary_of(exploration) +
                           (exploration.ending.empty() ? "" : "; " + exploration.ending));
 }
 
 CellResult finding_case(const explore::Exploration& exploration, std::size_t index) {
   const explore::ExplorationFinding& finding = exploration.findings[index];
-  std::string message =
-      explore::explanation_of(exploration, finding) + " " + explore::cause_of(exploration, finding);
-  for (const std::string& cell : explore::sentences_of(exploration, finding.cells))
-    message += " " + explore::as_sentence(cell);
-  if (!finding.also_runs.empty()) message += " " + explore::recurrence_of(finding);
-  for (const std::string& cell : explore::sentences_of(exploration, finding.also_cells))
-    message += " " + explore::as_sentence(cell);
-  if (!finding.remedy.empty()) message += " To fix it: " + explore::as_sentence(finding.remedy);
+  std::string message = explanation_of(exploration, finding) + " " + cause_of(exploration, finding);
+  for (const std::string& cell : sentences_of(exploration, finding.cells))
+    message += " " + as_sentence(cell);
+  if (!finding.also_runs.empty()) message += " " + recurrence_of(finding);
+  for (const std::string& cell : sentences_of(exploration, finding.also_cells))
+    message += " " + as_sentence(cell);
+  if (!finding.remedy.empty()) message += " To fix it: " + as_sentence(finding.remedy);
   if (!finding.reproduction.empty())
     message += " To reproduce it: roulette run FOLDER/" + finding.reproduction;
-  return summary_case("finding " + std::to_string(index + 1) + ": " + explore::name_of(finding),
+  return summary_case("finding " + std::to_string(index + 1) + ": " + name_of(finding),
                       CellStatus::Failed, message);
 }
 
@@ -59,15 +57,18 @@ std::string exploration_junit(const explore::Exploration& exploration,
   for (const explore::Cell& cell : exploration.cells) {
     CellResult& one = cases.emplace_back(cell.result);
     one.reason = std::string(status_row(one.status).word) + ": " +
-                 (one.reason.empty() ? explore::meaning_of(one.status) : one.reason) + " (" +
-                 cell.sentence + ")";
+                 (one.reason.empty() ? meaning_of(one.status) : one.reason) + " (" + cell.sentence +
+                 ")";
+    if (cell.tier != explore::Tier::Search) continue;
+    one.point = kSearchSuite;
+    if (one.status == CellStatus::Unproven) one.status = CellStatus::NotRun;
   }
   std::vector<JunitSuite> suites =
       record::cell_suites(cases, [](const CellResult& one) { return one.id; });
   for (JunitSuite& suite : suites) {
     if (suite.name != kSummarySuite || strength.empty()) continue;
     // A case that passed has no message, so the waivers would be missing.
-    suite.properties.emplace_back("summary", explore::summary_of(exploration));
+    suite.properties.emplace_back("summary", summary_of(exploration));
     suite.properties.emplace_back("coverage", "strength: " + strength);
   }
   return junit_text("roulette explore: " + exploration.title, suites);

@@ -16,20 +16,25 @@ namespace roulette::chaos::view {
 
 inline constexpr std::size_t kTextColumns = 80;
 
-// The grid, the gaps, the findings and last the verdict. `folder` is the exploration's, as the
-// printed commands should name it. Sentences are wrapped at `width`; commands are not.
+// The end of `roulette explore`: the undecided cells, the findings, the table of parts, three
+// lines, and last the verdict. `folder` is the exploration's, as the printed commands should name
+// it. Sentences are wrapped at `width`; commands and the verdict's line are not.
+[[nodiscard]] std::string result_text(const explore::Exploration& exploration,
+                                      const std::filesystem::path& folder,
+                                      std::size_t width = kTextColumns);
+// For `roulette explain`: the same, after the grid, what is not covered, and the strength.
 [[nodiscard]] std::string grid_text(const explore::Exploration& exploration,
                                     const std::filesystem::path& folder,
                                     const std::string& strength = "",
                                     std::size_t width = kTextColumns);
 
-// A test case for each cell, each finding and the verdict.
+// A test case for each cell, each finding and the verdict. A cell of the search that has neither
+// held nor failed is skipped.
 [[nodiscard]] std::string exploration_junit(const explore::Exploration& exploration,
                                             const std::string& strength = "");
 
 // What its report and the live page say first.
-[[nodiscard]] html::FirstScreen exploration_first_screen(const explore::Exploration& exploration,
-                                                         const std::string& strength = "");
+[[nodiscard]] html::FirstScreen exploration_first_screen(const explore::Exploration& exploration);
 
 // Complete without scripts or a network. Paths in it are relative to the exploration's folder.
 [[nodiscard]] std::string exploration_html(const explore::Exploration& exploration,

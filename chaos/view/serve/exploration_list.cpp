@@ -8,8 +8,9 @@
 #include <sys/stat.h>
 
 #include "chaos/base/text/shell_word.h"
-#include "chaos/explore/record/grid.h"
 #include "chaos/explore/record/stored_strength.h"
+#include "chaos/view/exploration/grid.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
@@ -49,23 +50,24 @@ Json run_id(const std::string& folder) {
   return folder.empty() ? Json() : Json(fs::path(folder).filename().string());
 }
 
-// explore.json lists a run only when it has ended.
+// explore.json has the folder of a run only when it has ended. Of several, any one is returned.
 Json current_run(const ListedExploration& listed) {
   for (const fs::path& run : run_folders(listed.folder))
     if (state_of(run) == RunState::Live) return run.filename().string();
   return nullptr;
 }
 
-Json rows_json(const std::vector<explore::GridRow>& rows) {
+Json rows_json(const std::vector<GridRow>& rows, const char* name_key) {
   Json out = Json::array();
-  for (const explore::GridRow& row : rows) {
+  for (const GridRow& row : rows) {
     Json squares = Json::array();
-    for (const explore::Square& square : row.squares)
+    for (const Square& square : row.squares)
       squares.push_back({{"column", square.column},
                          {"status", status_row(square.status).word},
                          {"status_id", status_row(square.status).name},
+                         {"count", square.count_text()},
                          {"cells", square.cells}});
-    out.push_back({{"point", row.point}, {"squares", std::move(squares)}});
+    out.push_back({{name_key, row.name}, {"squares", std::move(squares)}});
   }
   return out;
 }
@@ -92,7 +94,7 @@ Json legend_json(const Exploration& exploration) {
   for (const record::CellStatusRow& row : record::cell_statuses())
     out.push_back({{"status", row.word},
                    {"status_id", row.name},
-                   {"meaning", explore::meaning_of(row.status)},
+                   {"meaning", meaning_of(row.status)},
                    {"cells", count_cells(cells, row.status)}});
   return out;
 }
@@ -107,6 +109,7 @@ Json explored_runs_json(const Exploration& exploration, bool is_live) {
                    {"state", run_state_name(state)},
                    {"purpose", purpose_name(run.purpose)},
                    {"cells", run.cells.size()},
+                   {"cell_indexes", cells_named(exploration, run.cells)},
                    {"verdict", run.verdict},
                    {"summary", run.summary},
                    {"took_s", run.took_s}});
@@ -147,22 +150,29 @@ Json exploration_page(const ListedExploration& listed) {
   Json out = exploration_row(listed);
   if (!listed.record) return out;
   const Exploration& exploration = *listed.record;
-  const explore::Grid grid = grid_of(exploration);
+  const Grid grid = grid_of(exploration);
   const bool is_live = string_member(out, "state") == "live";
-  const std::string strength = explore::stored_strength(listed.folder);
-  out["first_screen"] = first_screen_json(exploration.ending.empty()
-                                              ? open_exploration_screen(exploration, is_live)
-                                              : exploration_first_screen(exploration, strength));
+  out["first_screen"] =
+      first_screen_json(exploration.ending.empty() ? open_exploration_screen(exploration, is_live)
+                                                   : exploration_first_screen(exploration));
   out["findings"] = findings_json(exploration, listed.folder);
   out["columns"] = grid.columns;
-  out["rows"] = rows_json(grid.rows);
-  out["without_point"] = rows_json(grid.without_point);
+  out["rows"] = rows_json(grid.rows, "point");
+  out["without_point"] = rows_json(grid.without_point, "point");
+  out["grid_note"] = kGridNote;
+  const Grid table = part_table_of(exploration);
+  out["parts"] = {{"columns", table.columns},
+                  {"rows", rows_json(table.rows, "name")},
+                  {"note", kPartTableNote}};
+  out["undecided"] = undecided_cells(exploration);
+  out["strength"] = explore::stored_strength(listed.folder);
   out["legend"] = legend_json(exploration);
   out["not_covered"] = not_covered(exploration);
   out["cells"] = Json::array();
   for (const explore::Cell& cell : exploration.cells)
     out["cells"].push_back({{"id", cell.result.id},
                             {"sentence", cell.sentence},
+                            {"tier", tier_name(cell.tier)},
                             {"status", status_row(cell.result.status).word},
                             {"status_id", status_row(cell.result.status).name},
                             {"reason", cell.result.reason},

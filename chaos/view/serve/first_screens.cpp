@@ -1,7 +1,7 @@
 // See first_screens.h.
 #include "chaos/view/serve/first_screens.h"
 
-#include "chaos/explore/record/grid.h"
+#include "chaos/view/exploration/sentences.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 
@@ -10,11 +10,11 @@ namespace {
 
 std::string alarm_sentence(const RunPicture& picture) {
   if (picture.alarm().empty()) return "";
-  return "Alarm: " + html::with_amounts_in_btc(explore::as_sentence(picture.alarm())) + " ";
+  return "Alarm: " + html::with_amounts_in_btc(as_sentence(picture.alarm())) + " ";
 }
 
 std::string tried_sentence(const explore::Exploration& exploration) {
-  const std::vector<record::CellResult> cells = explore::results_of(exploration);
+  const std::vector<record::CellResult> cells = planned_results(exploration);
   if (cells.empty()) return "No fault is planned yet.";
   const std::size_t tried = cells.size() - count_cells(cells, record::CellStatus::NotRun);
   return "Tried so far: " + std::to_string(tried) + " of " +
@@ -44,7 +44,7 @@ html::FirstScreen broken_run_screen(const RunPicture& picture) {
           .result = "no verdict",
           .happened = alarm_sentence(picture) +
                       (why.empty() ? "The run ended without a verdict."
-                                   : "The run did not start: " + explore::as_sentence(why)),
+                                   : "The run did not start: " + as_sentence(why)),
           .strength = "Nothing was proven.",
           .next = "Remove what ended it, then run the experiment again."};
 }
@@ -59,7 +59,7 @@ html::FirstScreen open_exploration_screen(const explore::Exploration& exploratio
   return {.tone = html::Tone::Open,
           .result = is_live ? "running" : "stopped",
           .happened = "There is no verdict yet. " + tried_sentence(exploration),
-          .strength = "That is known only at the end. " + explore::effort_of(exploration),
+          .strength = "That is known only at the end. " + effort_of(exploration),
           .next = is_live ? "Wait for the verdict. Ctrl-C in its terminal stops it." : resume};
 }
 

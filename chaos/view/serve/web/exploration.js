@@ -1,4 +1,4 @@
-// One exploration: its result, its findings, the grid of points and faults, and its runs.
+// One exploration: its result, the table of its parts, its findings, its grid and its runs.
 //
 // Invariant: the sentences and the grid are the server's, which the terminal and the report share.
 // The page follows explore.json, which changes after each run.
@@ -19,19 +19,16 @@ const LOOKS = {
   "failed": {level: "bad", sign: "✕"}
 };
 
-// A first screen with a verdict says itself what a cell is.
-const hasVerdict = ({state, verdict}) => state === "finished" || verdict === "fail";
-const CELL = "A cell is one fault at one point. ";
-const TERMS = "A cell has held if the system survived its fault.";
 const UNCHECKED = "This page shows the results that the exploration stored. To check them again, " +
     "run roulette bundle on its folder, and then roulette verify.";
 
 const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) : null;
 
 function progressOf({state, cells = []}) {
-  if (state !== "live" || cells.length === 0) return null;
-  const value = cells.filter(({status_id}) => status_id !== "not-run").length;
-  return element("progress", {value, max: cells.length, "aria-label": "Faults tried"});
+  const planned = cells.filter(({tier}) => tier !== "search");
+  if (state !== "live" || planned.length === 0) return null;
+  const value = planned.filter(({status_id}) => status_id !== "not-run").length;
+  return element("progress", {value, max: planned.length, "aria-label": "Faults tried"});
 }
 
 // One that cannot be read has no first screen. `latest` is the element for its latest fault.
@@ -75,66 +72,84 @@ function showCells(heading, cells) {
   dialog.showModal();
 }
 
-function squareButton({cells}, point, square) {
+function squareButton({cells}, row, square, hasCount = false) {
   if (square === undefined) return null;
-  const {level, sign} = LOOKS[square.status_id], place = `${point}, ${square.column}`;
-  const label = `${place}: ${square.status}`;
-  return button(sign, () => showCells(place, square.cells.map((i) => cells[i])),
+  const {level, sign} = LOOKS[square.status_id], place = `${row}, ${square.column}`;
+  const label = `${place}: ${square.count} ${square.status}`;
+  return button(hasCount ? `${sign} ${square.count}` : sign,
+                () => showCells(place, square.cells.map((i) => cells[i])),
                 {class: `square ${level}`, title: label, "aria-label": label});
 }
 
-function gridTable(exploration) {
-  const {columns, rows} = exploration;
-  if (rows.length === 0) return [];
-  const heads = columns.map((column) => element("span", {}, column));
-  const line = ({point, squares}) => [
-    breakable(point),
-    ...columns.map(
-        (column) => squareButton(exploration, point, squares.find((one) => one.column === column)))
-  ];
-  const grid = table("Points and faults", ["Point", ...heads], rows.map(line));
-  grid.classList.add("grid");
-  return [grid];
+function squaresOf(exploration, columns, name, squares, hasCount = false) {
+  const inColumn = (column) => squareButton(
+      exploration, name, squares.find((one) => one.column === column), hasCount);
+  return [breakable(name), ...columns.map(inColumn)];
+}
+
+const squareList = (items) =>
+    element("ul", {class: "squares"}, items.map((item) => element("li", {}, item)));
+
+function partElements(exploration) {
+  const {columns, rows, note} = exploration.parts;
+  if (columns.length === 0) return [];
+  const parts = table(
+      "Parts and kinds of failure", ["Target", ...columns],
+      rows.map(({name, squares}) => squaresOf(exploration, columns, name, squares, true)));
+  parts.classList.add("grid", "parts");
+  const legend = exploration.legend.filter(({cells}) => cells > 0).map(
+      ({status, status_id, meaning}) => [
+        element("span", {class: `square ${LOOKS[status_id].level}`}, LOOKS[status_id].sign),
+        element("span", {}, element("b", {}, status), `: ${meaning}`)
+      ]);
+  const help = "An empty square has no cell. Select another to see its cells.";
+  return [parts, quiet(`${note} ${help}`), squareList(legend)];
 }
 
 function gridElements(exploration) {
-  if (exploration.cells.length === 0) return [];
-  const squares = (items) =>
-      element("ul", {class: "squares"}, items.map((item) => element("li", {}, item)));
-  const legend = exploration.legend.filter(({cells}) => cells > 0).map(
-      ({status, status_id, meaning, cells}) => [
-        element("span", {class: `square ${LOOKS[status_id].level}`}, LOOKS[status_id].sign),
-        element("span", {}, element("b", {}, `${cells} ${status}`), `: ${meaning}`)
-      ]);
+  const {cells, columns, rows, without_point, grid_note} = exploration;
+  if (cells.length === 0) return [];
+  const grid = table(
+      "Points and faults", ["Point", ...columns.map((column) => element("span", {}, column))],
+      rows.map(({point, squares}) => squaresOf(exploration, columns, point, squares)));
+  grid.classList.add("grid");
   return [
-    element("h2", {}, "What was tried"),
-    quiet(`${hasVerdict(exploration) ? "" : CELL}Select a square to see its cells and their runs.`),
-    squares(legend), ...gridTable(exploration),
-    ...exploration.without_point.flatMap((row) => [
-      element("h3", {}, row.point),
-      squares(row.squares.map((one) => [squareButton(exploration, row.point, one), one.column]))
+    element("h2", {}, "Each point and fault"), quiet(grid_note), rows.length === 0 ? "" : grid,
+    ...without_point.flatMap(({point, squares}) => [
+      element("h3", {}, point),
+      squareList(squares.map((one) => [squareButton(exploration, point, one), one.column]))
     ])
   ];
 }
 
+function runRow({cells}, {id, state, purpose, cell_indexes, verdict, summary, took_s}, index) {
+  const name = `Run ${index + 1}`, count = String(cell_indexes.length);
+  const showOwn = () => showCells(name, cell_indexes.map((i) => cells[i]));
+  return [
+    runLink(id, name) ?? name, badge({state, verdict}), purpose,
+    count === "0" ? count : button(count, showOwn, {"aria-label": `${name}: ${count} cells`}),
+    state === "live" ? "" : span(took_s * 1000), prose(summary)
+  ];
+}
+
 function runsTable(exploration) {
-  const rows = exploration.runs.map(({id, state, purpose, cells, verdict, summary, took_s}, i) => [
-    runLink(id, `Run ${i + 1}`) ?? `Run ${i + 1}`, badge({state, verdict}), purpose, String(cells),
-    span(took_s * 1000), prose(summary)
-  ]);
+  const rows = exploration.runs.map((run, i) => runRow(exploration, run, i));
   const heads = ["Run", "Result", "Purpose", "Cells", "Duration", "Summary"];
   return rows.length === 0 ? [] : [table("Runs, in order", heads, rows, {stacked: true})];
 }
 
+const titledList = (title, items) =>
+    items.length === 0 ? [] : [element("h2", {}, title), list(items.map(prose))];
+
 function detailsOf(exploration) {
-  const {id, findings, not_covered} = exploration;
+  const {id, findings, undecided, not_covered, strength} = exploration;
   const report = element("a", {href: pathOf("explorations", id, "report")}, "Download the report");
   return [
-    ...findings.map(findingCard), ...gridElements(exploration),
-    ...(not_covered.length === 0 ?
-            [] :
-            [element("h2", {}, "What was not covered"), list(not_covered.map(prose))]),
-    ...runsTable(exploration), quiet(UNCHECKED), maySee() ? element("p", {}, report) : ""
+    ...partElements(exploration), ...findings.map(findingCard),
+    ...titledList("Undecided cells", undecided), ...titledList("What was not covered", not_covered),
+    ...gridElements(exploration), ...runsTable(exploration),
+    strength ? quiet(prose(`All runs together: ${strength}`)) : "", quiet(UNCHECKED),
+    maySee() ? element("p", {}, report) : ""
   ];
 }
 
@@ -151,7 +166,6 @@ class ExplorationView extends Polled {
     say(this.heading, exploration.title || exploration.id);
     this.body.replaceChildren(
         resultTile(exploration, this.latest),
-        hasVerdict(exploration) ? quiet(TERMS) : "",
         ...(exploration.state === "unreadable" ? [] : detailsOf(exploration)));
   }
 }

@@ -1,5 +1,5 @@
 // See diagram.h.
-#include "chaos/explore/observe/diagram.h"
+#include "chaos/view/exploration/diagram.h"
 
 #include <algorithm>
 #include <iterator>
@@ -13,8 +13,13 @@
 #include "chaos/base/text/xml_text.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::explore {
+namespace roulette::chaos::view {
 namespace {
+
+using explore::KillSpared;
+using explore::Observation;
+using explore::Step;
+using explore::StepKind;
 
 constexpr std::size_t kColumns = 100;
 constexpr std::size_t kTimeColumns = 10;
@@ -250,4 +255,4 @@ std::string diagram_svg(const Observation& observation, const DiagramMarks& mark
   return out + "</svg>\n";
 }
 
-}  // namespace roulette::chaos::explore
+}  // namespace roulette::chaos::view
