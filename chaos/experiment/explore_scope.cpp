@@ -22,7 +22,8 @@ namespace {
 using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";
-constexpr std::uint32_t kUsualTimerMs = 60'000;  // few leases and series of retries last longer
+// Libraries have timers of up to 30 s whatever the file promises, and few leases exceed a minute.
+constexpr std::uint32_t kLibraryTimerMs = 30'000, kUnknownTimerMs = 60'000;
 constexpr std::uint32_t kBeyondTimerMs = 5000;
 
 constexpr std::array kRetiredKeys{
@@ -30,7 +31,7 @@ constexpr std::array kRetiredKeys{
     std::pair{"untested_repairs",
               "remove it: a pass no longer depends on the kills at the system calls of a recovery"},
     std::pair{"takeover_pause_ms",
-              "remove it. If your failover takes more than a minute, set `absence_ms` above that"}};
+              "remove it. Set `absence_ms` if your failover takes more than 30 s"}};
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
@@ -99,8 +100,9 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
     if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
   }
   out.pause_ms = object.value("pause_ms", terms.pause_ms);
+  const std::uint32_t timer_ms = terms.most_down_ms > 0 ? terms.most_down_ms : kUnknownTimerMs;
   const std::uint32_t usual_ms = std::min(
-      std::max({kUsualTimerMs, terms.most_down_ms, out.pause_ms}) + kBeyondTimerMs, kLongestWaitMs);
+      std::max({kLibraryTimerMs, timer_ms, out.pause_ms}) + kBeyondTimerMs, kLongestWaitMs);
   out.absence_ms = object.value("absence_ms", usual_ms);
   out.has_short_absences = out.absence_ms < usual_ms;
   return unpausable_part_defect(out, system);

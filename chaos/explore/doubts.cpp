@@ -13,10 +13,12 @@ namespace {
 // These say that a run tested too little, and nothing about what the system did. A run that proves
 // the same faults and passes makes up for them.
 constexpr std::string_view kHarmlessDoubts[] = {
-    "fault-did-not-happen",   "fault-not-fired", "fault-not-proven",     "floor-completed",
-    "floor-faults",           "floor-points",    "hit-other-instance",   "interrupted",
-    "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
-    "required-not-exercised", "sender-unknown",  "builds-not-mixed",     "survey-only"};
+    "fault-did-not-happen",   "fault-not-fired",      "fault-not-proven",
+    "floor-completed",        "floor-faults",         "floor-points",
+    "hit-other-instance",     "interrupted",          "no-fault-injected",
+    "no-fault-tested",        "point-never-occurred", "point-too-rare",
+    "required-not-exercised", "sender-unknown",       "missed-while-stalled",
+    "builds-not-mixed",       "survey-only"};
 
 // A stop causes these even in a correct system: something had no time to happen. That does not
 // excuse what was already overdue.
@@ -41,7 +43,6 @@ bool is_unfinished(const WorkloadCells& workload, const judge::Finding& doubt) {
 const judge::Finding* first_lasting(const WorkloadCells& workload,
                                     const std::vector<judge::Finding>& doubts, bool stopped) {
   for (const judge::Finding& doubt : doubts) {
-    if (judge::is_stall_doubt(doubt)) continue;
     if (is_summary(workload, doubt)) {
       if (const judge::Finding* cause = first_lasting(workload, doubt.causes, stopped))
         return cause;
@@ -78,13 +79,13 @@ bool has_stalled(const judge::Verdict& verdict) {
   return std::ranges::any_of(all_doubts(verdict), judge::is_stall_doubt);
 }
 
-const judge::Finding* lasting_doubt(const WorkloadCells& workload, const judge::Verdict& verdict) {
-  const bool stopped = interruption_of(verdict).has_value();
-  const judge::Finding* doubt = first_lasting(workload, verdict.findings.inconclusive, stopped);
-  for (const judge::Claim& claim : verdict.claims) {
-    if (doubt == nullptr) doubt = first_lasting(workload, claim.doubts, stopped);
-  }
-  return doubt;
+std::optional<judge::Finding> lasting_doubt(const WorkloadCells& workload,
+                                            const judge::Verdict& verdict) {
+  if (has_stalled(verdict)) return std::nullopt;
+  const std::vector<judge::Finding> doubts = all_doubts(verdict);
+  const judge::Finding* doubt =
+      first_lasting(workload, doubts, interruption_of(verdict).has_value());
+  return doubt == nullptr ? std::nullopt : std::optional(*doubt);
 }
 
 std::optional<record::Interruption> interruption_of(const judge::Verdict& verdict) {
@@ -101,7 +102,8 @@ std::string doubt_besides_stop(const experiment::Experiment& file, const judge::
   const std::optional<record::Interruption> stop = interruption_of(verdict);
   if (stop && !record::is_operators_stop(stop->by)) return "interrupted";
   if (!file.system) return "";
-  const judge::Finding* doubt = lasting_doubt(workload_cells(file), verdict);
+  const std::vector<judge::Finding> doubts = all_doubts(verdict);
+  const judge::Finding* doubt = first_lasting(workload_cells(file), doubts, stop.has_value());
   return doubt == nullptr ? "" : doubt->code;
 }
 

@@ -18,10 +18,11 @@ namespace roulette::chaos::explore {
 // Whether a doubt exists only because the machine stalled.
 [[nodiscard]] bool has_stalled(const judge::Verdict& verdict);
 
-// The first doubt that another run cannot take away, such as an unpaid order. Null if there is
-// none. In a run that was stopped, the doubts that the stop itself can cause do not count.
-[[nodiscard]] const judge::Finding* lasting_doubt(const WorkloadCells& workload,
-                                                  const judge::Verdict& verdict);
+// The first doubt that another run cannot take away, such as an unpaid order. In a run that was
+// stopped, the doubts that the stop itself can cause do not count. A stall can cause any doubt, so
+// a run that met one has none: its cells are tried again.
+[[nodiscard]] std::optional<judge::Finding> lasting_doubt(const WorkloadCells& workload,
+                                                          const judge::Verdict& verdict);
 
 // Who stopped the run and why, if it was stopped by a signal, a stop rule or the emergency stop.
 [[nodiscard]] std::optional<record::Interruption> interruption_of(const judge::Verdict& verdict);

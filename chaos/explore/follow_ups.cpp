@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "chaos/experiment/part_plan.h"
 #include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/idle_taps.h"
@@ -16,7 +17,7 @@ namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::size_t kMostProvokingRules = 2;
-constexpr std::ptrdiff_t kMostProvokers = 3;  // that are tried for one call
+constexpr std::ptrdiff_t kMostProvokers = 8;  // that are tried for one call
 
 bool end_alike(const Cell& one, const Cell& other) {
   if (other.rules.empty()) return false;
@@ -91,18 +92,23 @@ class FollowUps {
     return out;
   }
 
-  // One fault before a call is enough, unless its cell has missed the call. A repair differs with
-  // the damage, so a call that follows one is tried after several faults.
+  // One fault before a call is enough, unless its cell has missed the call. But what a start
+  // repairs depends on where its part was killed, so each kill between that part's own writes is
+  // tried.
   void add_provoked(const Cell& first, const ProvokedStep& provoked) {
     std::vector<Cell> cells =
         draft_provoked_faults(explored_, scope_, workload_, seen_, first, provoked.step);
+    const std::optional<CellTrigger>& at = first.rules.back().trigger;
+    const auto call = at ? experiment::parse_call_point(at->point) : std::nullopt;
+    const bool may_damage = provoked.is_in_start && first.rules.size() == 1 && call &&
+                            call->part == provoked.step.via && call->call != "send";
     std::erase_if(cells, [&](const Cell& cell) {
       std::ptrdiff_t tried = 0;
       for (const std::vector<Cell>* known : {&exploration_.cells, &std::as_const(out_.cells)}) {
         for (const Cell& other : *known) {
           if (!end_alike(cell, other)) continue;
           const bool has_missed = other.result.status == record::CellStatus::Unreachable;
-          if (other.rules == cell.rules || !(has_missed || provoked.follows_repair)) return true;
+          if (other.rules == cell.rules || !(has_missed || may_damage)) return true;
           ++tried;
         }
       }
@@ -113,7 +119,7 @@ class FollowUps {
     for (Cell& cell : cells) {
       if (cell.rules.size() > 2) add_inner_points_to_id(cell);
       cell.tier = tier;
-      cell.danger += provoked.follows_repair ? 1 : 0;
+      cell.danger += may_damage ? 1 : 0;
     }
     if (!cells.empty()) cells = checked_cells(explored_, workload_, seen_, std::move(cells));
     std::erase_if(cells,

@@ -114,10 +114,9 @@ void take_violation(const WorkloadCells& workload, const Observation& observatio
 
 void take_doubts(const WorkloadCells& workload, const judge::JudgedRun& run, RunOutcome& out) {
   const judge::Verdict& verdict = run.verdict;
-  const judge::Finding* lasting = lasting_doubt(workload, verdict);
-  const judge::Finding& doubt =
-      lasting != nullptr ? *lasting : verdict.findings.inconclusive.front();
-  out.has_lasting_doubt = lasting != nullptr;
+  const std::optional<judge::Finding> lasting = lasting_doubt(workload, verdict);
+  const judge::Finding doubt = lasting.value_or(verdict.findings.inconclusive.front());
+  out.has_lasting_doubt = lasting.has_value();
   out.has_stalled = has_stalled(verdict);
   out.summary = judge::text_of(doubt);
   out.culprit = culprit_of(out, doubt, nullptr, *run.records);

@@ -79,6 +79,8 @@ void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& explo
     Cell& cell = exploration.cells[cells[i]];
     const CellOutcome& seen = outcome.cells[i];
     if (!cell.is_open() || seen.injection == InjectionStatus::NotTried) continue;
+    // The stall may hide harm that it has done, so a pass needs its result.
+    if (outcome.has_stalled && cell.tier == Tier::Search) cell.tier = Tier::Messages;
     if (seen.injection == InjectionStatus::NotReached)
       use_attempt(cell, CellStatus::Unreachable, seen.reason, entry, seen);
     else if (seen.injection == InjectionStatus::NotProven)

@@ -17,7 +17,7 @@ namespace roulette::chaos::engine {
 namespace {
 
 constexpr std::uint32_t kCopiesOnBusyMachine = 3;  // a run mostly waits
-constexpr double kFullShare = 0.8;                 // a run that stalls is wasted
+constexpr double kFullShare = 0.9;                 // a run that stalls is wasted
 constexpr double kRecentS = 3;
 constexpr double kRememberedS = 60;  // a run is idle while a part is absent, and busy after that
 constexpr double kGuessedShare = 0.1, kWeightOfGuessS = 5;  // of one run

@@ -48,7 +48,10 @@ bool start_next_run(Strategy& strategy, RunOptions settings, Runner& runner,
   const std::optional<PlannedRun>& planned = *next;
   if (!planned) return false;
   if (!planned->heading.empty()) std::cerr << "\n== " << planned->heading << std::endl;
-  if (planned->retry && !series.runs.empty()) series.runs.pop_back();
+  // Other runs may have ended since the one that this run replaces.
+  const auto error = std::find_if_not(series.runs.rbegin(), series.runs.rend(),
+                                      [&](auto& one) { return one.ok() && planned->copy != 0; });
+  if (planned->retry && error != series.runs.rend()) series.runs.erase(std::next(error).base());
   settings.script = planned->script;
   settings.approved_s = planned->approved_s;
   runner.start(*planned, settings);

@@ -211,8 +211,8 @@ Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict)
     }
     caveats_.not_covered.push_back("the end of " + run + ", which was stopped: " + stop->why);
   }
-  const judge::Finding* doubt = lasting_doubt(workload_, verdict);
-  if (doubt == nullptr) return {};
+  const std::optional<judge::Finding> doubt = lasting_doubt(workload_, verdict);
+  if (!doubt) return {};
   const std::string what = run + " left a doubt that no other run can remove: " + doubt->code;
   if (!is_older_ && verdict_of(exploration_) == judge::VerdictKind::Pass)
     return {"it says pass, but " + what};

@@ -196,17 +196,14 @@ Status read_restart_calls(const std::string& run_dir, const Observation& observa
     for (const std::string_view name : {seen.from, seen.subject}) {
       if (!name.empty()) call.paths.emplace_back(name);
     }
-    const bool repairs = !seen.removed.empty() || !seen.emptied.empty() ||
-                         !seen.shortened.empty() || !seen.overwritten.empty() ||
-                         !seen.leaves_subject.empty();
     const bool is_ready = seen.at_us > restart->ready_us.value_or(0);
-    if (is_ready && is_usual_call(observation, seen.part, call) && !repairs) return;
+    if (is_ready && is_usual_call(observation, seen.part, call)) return;
     const Step step = step_of_call(std::string(seen.part), processes[&*restart]);
     if (step.occurrence == 0 || step.occurrence > kMostPassesOfCall) return;
     const auto same = std::ranges::find(out, step, &ProvokedStep::step);
     ProvokedStep& one = same != out.end() ? *same : out.emplace_back(ProvokedStep{step, {}});
-    if (repairs && !std::exchange(one.follows_repair, true)) one.rules.clear();
-    if (repairs == one.follows_repair) one.rules.insert(restart->rule);
+    one.is_in_start = one.is_in_start || !is_ready;
+    one.rules.insert(restart->rule);
   });
 }
 

@@ -110,7 +110,7 @@ class ExploreStrategy final : public engine::Strategy {
   std::string why_no_strength_;
   bool is_prepared_ = copies_ == nullptr;  // the first copy has had its run without faults
   bool has_tried_ = false;                 // in this call
-  int errors_in_a_row_ = 0;
+  int errors_in_a_row_ = 0, unreplaced_errors_ = 0;
   bool approval_used_up_ = false, needs_original_ = false;
 };
 
@@ -249,7 +249,9 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   Result<experiment::Experiment> experiment = trial_experiment(explored_, state_, trial->load_s);
   if (!experiment) return experiment.error();
   // An error that may hide a failure has left a cell that prevents a pass.
-  engine::PlannedRun planned{std::move(experiment).value(), heading(*trial), errors_in_a_row_ > 0};
+  engine::PlannedRun planned{std::move(experiment).value(), heading(*trial),
+                             unreplaced_errors_ > 0};
+  if (planned.retry) --unreplaced_errors_;
   if (trial->purpose == Purpose::Observe)
     planned.script = &observer_.emplace(planned.experiment, workload_, options_);
   planned.copy = entry.copy.value_or(0);
@@ -295,6 +297,7 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
 // there only if the audit log has it.
 void ExploreStrategy::take_error(const Trial& trial, const engine::RunResult& run,
                                  const Error& error) {
+  ++unreplaced_errors_;
   const bool observes = trial.purpose == Purpose::Observe;
   const bool goes_on = ++errors_in_a_row_ < (observes ? kMostErrorsBeforePlan : kMostErrors) &&
                        error.kind != ErrorKind::Usage && !(observes && run.began_load);

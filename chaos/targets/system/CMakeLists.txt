@@ -2,7 +2,7 @@
 chaos_module(address_locks.cpp
   call_watch.cpp connect_redirect.cpp data_copy.cpp data_directory.cpp destination.cpp
   leader.cpp left_parts.cpp off_loop.cpp part.cpp part_control.cpp part_deaths.cpp part_disk.cpp
-  part_software.cpp part_victims.cpp places.cpp point_recorder.cpp readiness.cpp restart_calls.cpp
+  part_software.cpp part_victims.cpp places.cpp point_recorder.cpp readiness.cpp
   sender.cpp software_record.cpp start_checks.cpp start_steps.cpp system_check.cpp system_points.cpp
   system_subject.cpp tap_faults.cpp tap_outages.cpp tap_points.cpp beside/named_server.cpp
   beside/older_connections.cpp beside/redirect.cpp beside/remote_sender.cpp beside/socket_owner.cpp
@@ -14,4 +14,4 @@ chaos_module(address_locks.cpp
   network/nft_table.cpp network/part_network.cpp network/part_sockets.cpp network/site_distances.cpp
   data_volumes.cpp part_throttle.cpp process/held_monitor.cpp
   process/engine_container.cpp process/kill_hazard.cpp process/process_control.cpp
-  process/restarter.cpp process/systemd_unit.cpp session_log.cpp stored_files.cpp)
+  process/restarter.cpp process/systemd_unit.cpp session_log.cpp)

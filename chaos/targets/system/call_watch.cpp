@@ -142,7 +142,7 @@ power::CallAnswer CallWatch::answer(power::SystemCall& call,
   if (call.data().nr == SYS_connect) return redirect_.answer(call);
   if (needs_.explored && power::syncs_or_renames(call)) {
     if (const auto named = power::name_call(call, callers_))
-      restart_calls_.note(*named, call.thread(), runtime::monotonic_us());
+      restart_calls_.note(*named, runtime::monotonic_us());
   }
   if (follow && needs_.file_points) power_->expect(call);
   return traps_.answer(call, follow);

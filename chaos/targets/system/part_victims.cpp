@@ -25,21 +25,12 @@ constexpr Duration kLastProbeInterval = milliseconds(100);
 
 void record_restart_calls(SystemState& system, const std::string& part, CallWatch& watch) {
   using record::PartLine;
-  for (const RestartCall& one : watch.take_restart_calls())
-    system.record({.kind = one.is_beyond_limit ? PartLine::kRestartLimit : PartLine::kRestartCall,
-                   .part = part,
-                   .point = one.call,
-                   .subject = one.path,
-                   .at_us = one.at_us,
-                   .from = one.from,
-                   .fails = one.fails,
-                   .repeats = one.repeats,
-                   .removed = one.changed.removed,
-                   .emptied = one.changed.emptied,
-                   .shortened = one.changed.shortened,
-                   .overwritten = one.changed.overwritten,
-                   .leaves_subject = one.changed.leaves_subject,
-                   .files_left_out = one.changed.files_left_out});
+  for (const auto& [call, at_us] : watch.take_restart_calls()) {
+    PartLine line{.kind = PartLine::kRestartCall, .part = part, .point = call.name, .at_us = at_us};
+    if (!call.paths.empty()) line.subject = call.paths.back();
+    if (call.paths.size() > 1) line.from = call.paths.front();
+    system.record(line);
+  }
   if (watch.lacks_restart_calls()) system.record({.kind = PartLine::kNotIntercepted, .part = part});
 }
 

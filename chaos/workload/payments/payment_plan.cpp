@@ -212,7 +212,7 @@ experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment&
   experiment::ExploreTerms out;
   out.kinds = chain_scope();
   if (payment.customers && payment.customers->can_create) out.kinds.push_back({kOverdrawFault});
-  out.most_down_ms = 1000 * std::max(payment.paid_within_s.value_or(0), chain.hold_blocks_s);
+  out.most_down_ms = 1000 * payment.paid_within_s.value_or(0);
   // The manual asks for a hold that is longer than any lease, so it is the best guess.
   if (chain.hold_blocks_s > 0) out.pause_ms = chain.hold_blocks_s * 1000;
   if (chain.driver) return with_chain_driver(std::move(out));

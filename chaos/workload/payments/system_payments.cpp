@@ -379,8 +379,12 @@ void SystemPayments::mark_signatures(const RecordedChain& chain) {
 
 void SystemPayments::watch_orders() {
   Duration recovery_delay{};  // the longest that the run itself waits before it restores a part
-  for (const experiment::FaultRule& rule : experiment_.faults)
+  for (const experiment::FaultRule& rule : experiment_.faults) {
     recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
+    if (!rule.fault->network) continue;
+    for (const std::uint32_t ms : rule.fault.durations_ms())
+      recovery_delay = std::max(recovery_delay, milliseconds(ms));
+  }
   hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
                 recovery_delay + system_.return_limit() + targets::kPartEndLimit,
                 BlockHold::Hooks{[this] { stop_mining(); }, [this] { chain_->resume(); },
