@@ -92,6 +92,14 @@ TEST_CASE("copies: data in a folder that all copies write is refused") {
   CHECK_THAT(view.error().message, Catch::Contains((shared / "data").string()));
 }
 
+TEST_CASE("copies: data around a folder that all copies write is refused") {
+  const roulette::runtime::test::TemporaryFolder temporary;
+  const fs::path data = fs::canonical(temporary.path()) / "data";
+  const auto view = engine::make_view(data.parent_path() / "1", {data}, {data / "rules"});
+  REQUIRE_FALSE(view);
+  CHECK_THAT(view.error().message, Catch::Contains((data / "rules").string()));
+}
+
 TEST_CASE("copies: their number leaves a fifth of the processors, and some memory") {
   const auto [run_share, other_share, run_mib, expected] =
       GENERATE(table<double, double, double, std::uint32_t>({{0.075, 0, 100, 10},

@@ -178,10 +178,12 @@ Result<PrivateView> make_view(const fs::path& home, const std::vector<fs::path>&
   std::vector<fs::path> needed = data;
   needed.push_back(targets::resolved_path("."));
   for (const fs::path& folder : needed) {
-    for (const fs::path& outer : shared) {
-      if (is_within(folder, outer))
+    // Inside a data directory, detach_from_original() would delete the files of a shared folder.
+    const bool is_data = std::ranges::count(data, folder) > 0;
+    for (const fs::path& other : shared) {
+      if (is_within(folder, other) || (is_data && is_within(other, folder)))
         return Error{ErrorKind::Usage, folder.string() + " cannot be copied, because all copies " +
-                                           "write to " + outer.string() + ": move one of them"};
+                                           "write to " + other.string() + ": move one of them"};
     }
   }
   for (const char* name : kTemporaryFolders) needed.push_back(targets::resolved_path(name));
