@@ -8,7 +8,7 @@ class Careful(stack.StackTest):
     def test_every_cell_holds(self):
         self.variables["VARIANT"] = "careful"
         explored = self.explore(0, "--minutes", "75")
-        self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
+        self.check_plan_held(explored)
         self.assertLessEqual({"api-db", "api-queue", "worker-db", "worker-node"},
                              {cell["point"].partition(".")[0] for cell in explored["cells"]})
         self.check_nothing_is_left()

@@ -15,7 +15,8 @@ class Copies(stack.StackTest):
         skipped = stack.SLOW_KINDS + stack.CHAIN_KINDS + ["lose-answer"]
         (self.folder / "compose.override.yaml").write_text(json.dumps({
             "volumes": {"db": {"name": "real-orders"}},
-            "x-roulette": {"chain": {"hold_blocks_s": 3}, "explore": {"skip": skipped}}}))
+            "x-roulette": {"chain": {"hold_blocks_s": 3},
+                           "explore": {"skip": skipped, "absence_ms": 1000}}}))
         explored = self.explore(0, "--copies", "2", "--minutes", "25")
         self.assertLessEqual({1, 2}, {run["copy"] for run in explored["runs"]})
         self.assertEqual({name: one["State"]["Pid"] for name, one in stack.containers().items()},

@@ -14,7 +14,7 @@ KILL_DATABASE = {"target": "receiver", "trigger": {"point": "worker-db.update.an
 class Payout(stack.StackTest):
     def test_careless_workers_fail_at_the_broadcast(self):
         explored = self.explore(1, "--minutes", "15")
-        finding = explored["findings"][-1]
+        finding = self.repeated_finding(explored)
         self.assertEqual(finding["code"], "paid-twice")
         cells = [cell for cell in explored["cells"] if cell["id"] in finding["cells"]]
         # Between the broadcast and the commit that records it.

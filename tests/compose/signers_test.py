@@ -12,7 +12,7 @@ class Signers(stack.StackTest):
     def test_a_member_that_resumes_its_last_request_fails_at_a_restart(self):
         self.variables["FLAW"] = "stale-digest"
         explored = self.explore(1, "--minutes", "8")
-        finding = explored["findings"][-1]
+        finding = self.repeated_finding(explored)
         faults = {cell["fault"] for cell in explored["cells"] if cell["id"] in finding["cells"]}
         self.assertTrue(faults & {"SIGKILL", "SIGTERM", "rolling-restart"}, finding)
         self.check_nothing_is_left()
@@ -54,7 +54,7 @@ class Signers(stack.StackTest):
 
     def test_the_correct_group_passes(self):
         explored = self.explore(0, "--minutes", "30")
-        self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
+        self.check_plan_held(explored)
         self.assertTrue([cell for cell in explored["cells"] if cell["point"].startswith("signer-")])
         self.assertIn("the quorum did not use them", json.dumps(explored))
         self.check_nothing_is_left()

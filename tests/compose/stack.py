@@ -98,6 +98,17 @@ class StackTest(unittest.TestCase):
     def explore(self, code, *flags):
         return json.loads(self.call(code, "explore", "compose.yaml", "--json", *flags))
 
+    def check_plan_held(self, explored):
+        """A pass does not need the cells of the search."""
+        self.assertEqual({cell["status"] for cell in explored["cells"] if cell["tier"] != "search"},
+                         {"held"})
+
+    def repeated_finding(self, explored):
+        """Several copies can fail at once, and only one of their findings need be repeated."""
+        repeated = [one for one in explored["findings"] if one["repeated_run"]]
+        self.assertTrue(repeated, self.log())
+        return repeated[0]
+
     def check_nothing_is_left(self, volumes=()):
         """Except these volumes of the user's."""
         self.assertEqual(list(containers()), [])

@@ -8,7 +8,7 @@ from cluster import PYTHON, ROOT, ClusterTest, main
 from explore_takeover_test import SKIPPED_OF_SIGNER
 from pods_test import SIGNER, signing
 
-PORT, OUTAGE_MS = 8080, 12000
+PORT, OUTAGE_MS, ABSENCE_MS = 8080, 12000, 30000
 SKIPPED = [*SKIPPED_OF_SIGNER, "delete-pod", "evict-pod"]
 CONFIGURATION = """
 global
@@ -25,6 +25,11 @@ listen signer
   monitor-uri /health
   server signer %s
 """
+
+
+def longest_held_pause_ms(explored):
+    return max(rule["recover"]["after_ms"] for cell in explored["cells"] for rule in cell["faults"]
+               if cell["status"] == "held" and rule.get("signal") == "SIGSTOP")
 
 
 class Proxies(ClusterTest):
@@ -60,25 +65,26 @@ class Proxies(ClusterTest):
             system={"kubernetes": self.kubernetes(), "parts": parts, "signing": workload,
                     "taps": {"signer": {"beside": "proxy", "to": signer}}},
             workload={"rate_per_s": 2, "duration_s": 20, "undisturbed_s": 2},
-            explore={"parts": ["proxy"], "skip": SKIPPED, "pause_ms": 3000})
+            explore={"parts": ["proxy"], "skip": SKIPPED, "pause_ms": 3000,
+                     "absence_ms": ABSENCE_MS})
         done = self.roulette("explore", path, "--out", "out", seconds=600)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         return json.loads((self.folder / "out/explore.json").read_text())
 
     def test_a_second_pod_that_never_takes_over_fails(self):
-        """The first pause at any time hits proxy-0, which is idle."""
+        """The Service leads only to proxy-1, so proxy-0 is idle."""
         explored = self.explore(2, {"statefulset.kubernetes.io/pod-name": "proxy-1"}, 1)
         self.assertEqual(explored["observation"]["with_spare_instance"], ["proxy"])
         self.assertEqual({finding["code"] for finding in explored["findings"]}, {"signing-outage"})
 
     def test_two_pods_behind_one_service_pass(self):
-        self.assertEqual(self.explore(2, {"app": "proxy"}, 0)["untried_takeovers"], [])
+        self.assertEqual(longest_held_pause_ms(self.explore(2, {"app": "proxy"}, 0)), ABSENCE_MS)
         self.verify_bundle(self.folder / "out", "pass")
 
     def test_the_pauses_of_a_single_pod_end_before_the_allowed_outage(self):
         explored = self.explore(1, {"app": "proxy"}, 0)
         self.assertNotIn("with_spare_instance", explored["observation"])
-        self.assertEqual(len(explored["untried_takeovers"]), 1)
+        self.assertLess(longest_held_pause_ms(explored), OUTAGE_MS)
 
 
 if __name__ == "__main__":

@@ -184,7 +184,8 @@ class Stack(cluster.ClusterTest):
 
     def test_the_careful_workers_pass_every_kill_despite_the_usual_back_off(self):
         self.start_stack("careful", cluster.DISPOSABLE_NODE)
-        done, explored = self.explore(40, explore={"parts": ["worker"], "skip": OTHER_KINDS})
+        done, explored = self.explore(40, explore={"parts": ["worker"], "skip": OTHER_KINDS,
+                                                   "absence_ms": 5000})
         self.assertEqual((done.returncode, explored["verdict"]), (0, "pass"), done.stderr)
         self.assertEqual(self.kills_at_broadcast(explored), {"held"})
         self.assertEqual(self.paid_twice(), [])

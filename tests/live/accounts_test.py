@@ -166,9 +166,10 @@ class Runs(Service):
     def test_exploration(self):
         self.serve("pays-earlier-runs")
         self.write(workload=LOAD, explore={
-            "parts": ["payout"], "skip": [kind for kind in KINDS if kind != "SIGKILL"]})
+            "parts": ["payout"], "skip": [kind for kind in KINDS if kind != "SIGKILL"],
+            "absence_ms": 1000})
         for flags, code in ((["--observe"], 2), (ONE_CELL, 1)):
-            done = self.tool("explore", "e.yaml", "--out", "out", *flags)
+            done = self.tool("explore", "e.yaml", "--out", "out", "--copies", 0, *flags)
             self.assertEqual(done.returncode, code, done.stderr)
         explored = json.loads((self.folder / "out/explore.json").read_text())
         self.assertEqual({one["code"] for one in explored["findings"]}, {"earlier-order-paid"})

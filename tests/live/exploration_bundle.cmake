@@ -27,9 +27,7 @@ tool_test(NAME "explore passes a signer whose repair survives a crash" TIMEOUT 2
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound_repair)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound)
-tool_test(NAME "a pass and its bundle name the waiver of a part's repairs" TIMEOUT 250
-  SLOW COMMAND explore_recovery_test.py Recovery.test_waived)
-tool_test(NAME "a pass and its bundle name a part whose start has a long loop of syncs" TIMEOUT 250
+tool_test(NAME "explore passes a signer whose start has a long loop of syncs" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_looping)
 tool_test(NAME "both verifiers accept the bundle of an exploration, and refuse forged ones"
   TIMEOUT 150 COMMAND exploration_bundle_test.py)

@@ -16,8 +16,8 @@ from pathlib import Path
 
 from exploration_bundle_test import ExplorationForger, experiment, verified, write_forgers_key
 from ports import free_ports
-from run_tool import (PATIENCE, ROOT, TOOL, Tool, children_of, fresh_runs, main, records, roulette,
-                      wait_for, wait_gone)
+from run_tool import (PATIENCE, ROOT, TOOL, Tool, children_of, fresh_runs, has_namespaces, main,
+                      records, roulette, wait_for, wait_gone)
 
 SIGNER = """
 import hashlib, os, shutil, socket, sys, threading
@@ -53,13 +53,6 @@ def descendants_of(pid):
     for child in list(found):
         found.update(descendants_of(child))
     return found
-
-
-def has_namespaces():
-    as_user = ["--map-current-user"] if os.geteuid() else []
-    return shutil.which("unshare") and subprocess.run(
-        ["unshare", *as_user, "--net", "--pid", "--fork", "--mount-proc", "true"],
-        capture_output=True, timeout=30).returncode == 0
 
 
 class Copied(unittest.TestCase):
@@ -160,10 +153,16 @@ class Explorations(Copied):
         for backwards in (self.out / "signed").read_text().split():
             self.assertNotIn(backwards[::-1][64:].encode(), kept)
 
+    def test_data_around_a_shared_folder_is_refused(self):
+        self.out = self.folder / "data/out"
+        self.assertIn("all copies write to", self.expect(64, *self.command()))
+        self.assertTrue((self.out / "experiment.yaml").exists())
+        self.check_original()
+
     def test_interrupt_at_start(self):
         """A run is announced before its process handles signals."""
         with Tool(self.folder, *self.command()) as tool:
-            wait_for(lambda: "run 2, on copy" in tool.errors(), 60, "the second run starts")
+            wait_for(lambda: "run 2: " in tool.errors(), 60, "the second run starts")
             tool.process.send_signal(signal.SIGINT)
             self.assertEqual(tool.wait(), 2, tool.errors())
         self.expect(0, *self.command())
@@ -178,24 +177,21 @@ class Explorations(Copied):
         self.expect(0, *self.command())
         self.check_original()
         self.assertFalse((self.out / "copies").exists())
-        self.assertEqual({run["copy"]: run["purpose"] for run in self.stated()["runs"]},
-                         {1: "close", 2: "close"})
+        runs = self.stated()["runs"]
+        self.assertEqual(len({run["copy"] for run in runs}), len(runs), "a copy serves one run")
+        self.assertEqual([run["purpose"] for run in runs if run["purpose"] != "cells"],
+                         ["observe", "prepare"])
         self.expect(0, "bundle", self.out, "--key", write_forgers_key(self.folder))
         bundle = self.folder / "out.tar"
-        self.assertIn("ONLY ON COPIES", self.expect(0, "verify", bundle))
+        self.expect(0, "verify", bundle)
         python_code, said = verified(bundle)
         self.assertEqual(python_code, 0, said)
 
         forger = ExplorationForger(bundle)
-        forger.stated["runs"][1]["copy"] = 2
-        self.check_forgery(forger, "explore-copy:2")
-        forger.stated["runs"][1]["copy"] = 17
-        (self.folder / "forged.tar").write_bytes(forger.signed("pass"))
-        self.assertIn("runs[1].copy", self.expect(1, "verify", self.folder / "forged.tar"))
-        forger = ExplorationForger(bundle)  # the other copy's closing run is the last one now
-        forger.stated["runs"].pop()
-        del forger.files["bundles/%05d.tar" % (len(forger.stated["runs"]) + 1)]
-        self.check_forgery(forger, "inconclusive")
+        forger.stated["runs"][1]["copy"] = 1
+        self.check_forgery(forger, "explore-copy:1")
+        forger.stated["runs"][1]["copy"] = 0
+        self.check_forgery(forger, "runs[1].copy")
 
     def check_forgery(self, forger, words):
         (self.folder / "forged.tar").write_bytes(forger.signed("pass"))

@@ -14,7 +14,7 @@ import unittest
 
 from exploration_bundle_test import experiment, verified, write_forgers_key
 from ports import free_ports
-from run_tool import ROOT, fresh_runs, main, roulette
+from run_tool import ROOT, few_copies, fresh_runs, main, roulette
 
 SIGNER = """
 import hashlib, os, sys, threading
@@ -173,11 +173,26 @@ def sign(request):
     return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
-KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
+TORN = r"signer\.fsync\(log\)[^,\n]*, "  # a kill there leaves a torn record
+KILL_IN_REPAIR = TORN + r"signer\.fsync\(counter\)"
+KILL_AT_ANY_SYNC = TORN + r"signer\.fsync\.before$"
+KILL_AFTER_CACHE = TORN + r"signer\.fsync\(log\)\.before #13$"
+
+
+def points_of(cell):
+    """Of its faults in order, as in "any time, signer.fsync(log).before #2"."""
+    def point(trigger):
+        count = trigger.get("occurrence", 1)
+        return trigger.get("point", "any time") + (f" #{count}" if count > 1 else "")
+    return ", ".join(point(rule.get("trigger", {})) for rule in cell["faults"])
+
+
+def held_points(stated):
+    return [points_of(cell) for cell in stated["cells"] if cell["status"] == "held"]
 
 
 class Recovery(unittest.TestCase):
-    def explore(self, flaw, exit_code, signer=SIGNER, **scope):
+    def explore(self, flaw, exit_code, signer=SIGNER, flags=()):
         folder = self.folder = fresh_runs("explore-recovery-" + flaw)
         (folder / "signer.py").write_text(signer)
         port, = free_ports(1)
@@ -185,74 +200,65 @@ class Recovery(unittest.TestCase):
         file["extensions"][0]["system"]["parts"]["signer"]["command"] = [
             sys.executable, "-B", str(folder / "signer.py"),
             str(ROOT / "chaos/experiments/signing"), str(port), flaw]
-        file["extensions"][0]["explore"].update(scope)
         (folder / "e.yaml").write_text(json.dumps(file))
-        done = roulette("explore", folder / "e.yaml", "--out", folder / "out", timeout=200)
+        done = roulette("explore", folder / "e.yaml", "--out", folder / "out", *few_copies(),
+                        *flags, timeout=200)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         return json.loads((folder / "out/explore.json").read_text())
 
     def records(self):
         return "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
 
+    def assert_found(self, points, flaw, signer=SIGNER, flags=()):
+        """Two copies can fail at once, and then only one of their findings need be repeated."""
+        stated = self.explore(flaw, 1, signer, flags)
+        cells = {cell["id"]: cell for cell in stated["cells"]}
+        causes = [finding["cells"] for finding in stated["findings"] if finding["repeated_run"]]
+        self.assertTrue(causes, stated["findings"])
+        for name, in causes:
+            self.assertRegex(points_of(cells[name]), points)
+
     def test_flawed(self):
-        finding, = self.explore("flawed", 1)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r"/signer\.rename\((counter\.old\)\.after|counter\)\.before #2)$")
+        self.assert_found(r", signer\.rename\((counter\.old\)\.after|counter\)\.before #2)$",
+                          "flawed")
 
     def test_truncating(self):
-        finding, = self.explore("truncating", 1)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r" twice/signer/signer\.fsync\(counter\)\.before #2$")
+        self.assert_found(r", signer\.fsync\(counter\)\.before #2$", "truncating")
 
     def test_flawed_repair(self):
-        finding, = self.explore("emptying", 1, REPAIRING_SIGNER)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, KILL_IN_REPAIR)
-        self.assertTrue((self.folder / "clean-stop").exists())
+        self.assert_found(KILL_IN_REPAIR, "emptying", REPAIRING_SIGNER, ["--keep"])
+        self.assertTrue(list(self.folder.rglob("clean-stop")))
+        self.assertIn('"emptied"', self.records())
         self.assertNotIn("clean-stop", self.records(), "the end of a run is not a recovery")
 
     def test_flawed_later_repair(self):
-        finding, = self.explore("emptying-later", 1, REPAIRING_SIGNER)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r"signer\.fsync\(log\).*/signer\.fsync\(counter\)")
+        self.assert_found(KILL_IN_REPAIR, "emptying-later", REPAIRING_SIGNER)
 
     def test_replacing_repair(self):
-        finding, = self.explore("replacing", 1, REPAIRING_SIGNER)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r"signer\.fsync\(log\).* twice/.*\.rename\(counter\)\.after$")
+        self.assert_found(TORN + r"signer\.rename\(counter\)\.after$", "replacing",
+                          REPAIRING_SIGNER)
 
     def test_rare_repair(self):
-        finding, = self.explore("shortening", 1, REPAIRING_SIGNER)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
+        self.assert_found(KILL_AT_ANY_SYNC, "shortening", REPAIRING_SIGNER)
 
     def test_lazy_repair(self):
-        finding, = self.explore("shortening-lazy", 1, REPAIRING_SIGNER)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r"signer\.fsync\(log\).* twice/signer/signer\.fsync\.before$")
-
-    def assert_found_behind_cache(self, names):
-        finding, = self.explore(names, 1, HIDING_SIGNER)["findings"]
-        cell, = finding["cells"]
-        self.assertRegex(cell, r"signer\.fsync\(log\).*/signer\.fsync\(log\)\.before #13$")
+        self.assert_found(KILL_AT_ANY_SYNC, "shortening-lazy", REPAIRING_SIGNER)
 
     def test_hidden_repair(self):
-        self.assert_found_behind_cache("hiding")
+        self.assert_found(KILL_AFTER_CACHE, "hiding", HIDING_SIGNER)
 
     def test_repair_of_equal_name(self):
-        self.assert_found_behind_cache("nested")
+        self.assert_found(KILL_AFTER_CACHE, "nested", HIDING_SIGNER)
 
     def test_tidy_later_repair(self):
         stated = self.explore("tidy-later", 0, REPAIRING_SIGNER)
-        held = [cell["id"] for cell in stated["cells"] if cell["status"] == "held"]
-        self.assertRegex("\n".join(held), r" twice/signer/signer\.rename\(counter\)\.before")
+        self.assertRegex("\n".join(held_points(stated)), r", signer\.rename\(counter\)\.before")
 
     def test_sound_repair(self):
         stated = self.explore("trimming", 0, REPAIRING_SIGNER)
         self.assertEqual([what for what in stated["not_planned"] if "(counter)" in what], [])
         self.assertIn('"shortened"', self.records())
-        held = [cell["id"] for cell in stated["cells"] if cell["status"] == "held"]
-        self.assertRegex("\n".join(held), KILL_IN_REPAIR)
+        self.assertRegex("\n".join(held_points(stated)), KILL_IN_REPAIR)
 
     def test_tidy_repair(self):
         self.explore("tidy", 0, REPAIRING_SIGNER)
@@ -262,36 +268,26 @@ class Recovery(unittest.TestCase):
         self.explore("journaling", 0, JOURNALING_SIGNER)
         self.assertRegex(self.records(), r'"overwritten"')
 
+    def held_points_of_counter(self, flaw):
+        points = {one.split(", ")[-1] for one in held_points(self.explore(flaw, 0))}
+        return {point for point in points if "(counter" in point}
+
     def test_sound(self):
-        stated = self.explore("sound", 0)
-        last_points = {cell["id"].split("/")[-1] for cell in stated["cells"]}
-        self.assertEqual({point for point in last_points if "(counter" in point},
+        self.assertEqual(self.held_points_of_counter("sound"),
                          {"signer.fsync(counter.new).before", "signer.fsync(counter.new).before #2",
-                          "signer.rename(counter).before", "signer.rename(counter).after"})
-        self.assertEqual(stated["untried_recoveries"], [])
-
-    def bundle(self):
-        write_forgers_key(self.folder)
-        done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return self.folder / "out.tar"
-
-    def assert_verified(self, bundle, words):
-        done = roulette("verify", bundle)
-        self.assertEqual((done.returncode, words in done.stdout), (0, True), done.stdout)
-        code, said = verified(bundle)
-        self.assertEqual(code, 0, said)
-
-    def test_waived(self):
-        stated = self.explore("sound", 0, untested_repairs=["signer"])
-        self.assertEqual(stated["waivers"].count("all-repairs-tested"), 1)
-        self.assert_verified(self.bundle(), "all-repairs-tested")
+                          "signer.rename(counter).before"})
 
     def test_looping(self):
-        """Its ninth sync of the new file gets no kill, and its bundle says so."""
-        stated = self.explore("looping", 0)
-        self.assertEqual(stated["untried_recoveries"], ["signer"])
-        self.assert_verified(self.bundle(), "in the recovery of signer not tested")
+        """Only the first four of its nine syncs of the new file get a kill."""
+        self.assertEqual(self.held_points_of_counter("looping"),
+                         {"signer.fsync(counter.new).before", "signer.rename(counter).before",
+                          *(f"signer.fsync(counter.new).before #{n}" for n in (2, 3, 4))})
+        done = roulette("bundle", self.folder / "out", "--key", write_forgers_key(self.folder))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        done = roulette("verify", self.folder / "out.tar")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        code, said = verified(self.folder / "out.tar")
+        self.assertEqual(code, 0, said)
 
 
 if __name__ == "__main__":

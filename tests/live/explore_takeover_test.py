@@ -11,7 +11,7 @@ import unittest
 
 from exploration_bundle_test import verified, write_forgers_key
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main
+from run_tool import PATIENCE, ROOT, TOOL, few_copies, fresh_runs, main
 
 DESIGN = ROOT / "tests/known_bugs/replicas"
 PORTS = ("node_port", "node_tap_port", "api_port", "first_port", "second_port")
@@ -44,7 +44,7 @@ class BehindBalancer(unittest.TestCase):
                               capture_output=True, timeout=580 * PATIENCE, stdin=subprocess.DEVNULL)
 
     def explored(self, exit_code, *options):
-        done = self.tool("explore", "experiment.yaml", "--out", "out", *options)
+        done = self.tool("explore", "experiment.yaml", "--out", "out", *few_copies(), *options)
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         return json.loads((self.folder / "out/explore.json").read_text())
 
@@ -54,8 +54,16 @@ class BehindBalancer(unittest.TestCase):
         return self.folder / "out.tar"
 
 
-def faults_of(findings):
-    return {cell[cell.index("/SIG") + 1:] for finding in findings for cell in finding["cells"]}
+def faults_of(stated):
+    """The signal and the length of each fault that a repeated finding needs."""
+    needed = {name for finding in stated["findings"] if finding["repeated_run"]
+              for name in finding["cells"]}
+    return {(rule["signal"], rule["recover"]["after_ms"])
+            for cell in stated["cells"] if cell["id"] in needed for rule in cell["faults"]}
+
+
+def codes_of(stated):
+    return {finding["code"] for finding in stated["findings"]}
 
 
 class StickySentries(BehindBalancer):
@@ -96,15 +104,16 @@ class StickySentries(BehindBalancer):
         return self.explored(exit_code)
 
     def test_stale_write(self):
-        findings = self.explore("stale-write", 1, takeover_pause_ms=40000)["findings"]
-        self.assertEqual({finding["code"] for finding in findings}, {"signing-never-resumed"})
-        self.assertEqual(faults_of(findings), {"SIGSTOP/sender/40000ms"})
+        stated = self.explore("stale-write", 1, absence_ms=40000)
+        self.assertEqual(codes_of(stated), {"signing-never-resumed"})
+        self.assertEqual(faults_of(stated), {("SIGSTOP", 40000)})
 
     def test_correct(self):
         stated = self.explore("none", 0)
-        self.assertEqual(stated["untried_takeovers"], [])
-        self.assertIn("votes.POST /sign.answer.before/SIGSTOP/sender/61000ms",
-                      [cell["id"] for cell in stated["cells"]])
+        self.assertIn(("votes.POST /sign.answer.before", "SIGSTOP", "sender", 65000),
+                      [(cell["point"], cell["fault"], cell["victims"],
+                        cell["faults"][0].get("recover", {}).get("after_ms"))
+                       for cell in stated["cells"] if cell["status"] == "held"])
         done = self.tool("verify", self.bundle())
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -115,23 +124,22 @@ class StickyReplicas(BehindBalancer):
         stop = "\n    stop: [{metric: unsettled, above: 600, for_ms: 1000}]"
         self.edited("experiment.yaml", {
             "tests/known_bugs/replicas/haproxy.cfg": "haproxy.cfg",
-            "{copy: [runs/replicas]}": json.dumps({"skip": SKIPPED, **keys}) + stop})
+            "    workload:": f"    explore: {json.dumps({'skip': SKIPPED, **keys})}\n    workload:",
+            "think_ms: 600}": "think_ms: 600}" + stop})
         ports = [f"--var={name}={port}" for name, port in zip(PORTS, free_ports(len(PORTS)))]
         return self.explored(exit_code, f"--var=flaw={flaw}", *ports)
 
     def test_expired_lock(self):
-        findings = self.explore("lock-expires", 1)["findings"]
-        self.assertEqual({finding["code"] for finding in findings}, {"paid-twice"})
-        self.assertEqual(faults_of(findings), {"SIGSTOP/sender/65000ms"})
+        stated = self.explore("lock-expires", 1)
+        self.assertEqual(codes_of(stated), {"paid-twice"})
+        self.assertEqual(faults_of(stated), {("SIGSTOP", 65000)})
 
     def test_named(self):
         """No pause outlasts the failover, and its bundle says so."""
-        stated = self.explore("none", 0, takeover_pause_ms=4000)
-        self.assertIn("node-rpc.signrawtransactionwithwallet.answer.before",
-                      stated["untried_takeovers"])
+        self.explore("none", 0, absence_ms=4000)
         bundle = self.bundle()
         done = self.tool("verify", bundle)
-        words = f"a takeover at {len(stated['untried_takeovers'])} points not tested"
+        words = "absences of more than 4000 ms not tested"
         self.assertEqual((done.returncode, words in done.stdout), (0, True), done.stdout)
         code, said = verified(bundle)
         self.assertEqual(code, 0, said)

@@ -7,16 +7,16 @@ import sys
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main
+from run_tool import PATIENCE, ROOT, TOOL, few_copies, fresh_runs, main
 
 KINDS = ["SIGKILL", "SIGSTOP", "power-loss", "lose-request", "lose-answer", "delay", "duplicate",
          "late-retry", "hold-blocks", "evict", "reorganise", "lag", "partition",
          "inbound-partition", "black-hole", "connection-reset", "SIGTERM", "error-answer",
          "reject-broadcast", "confirm", "rolling-restart", "overtake"]
-QUICK_KINDS = ["SIGKILL", "SIGTERM", "lose-request", "lose-answer", "error-answer"]
 STAND_IN = """#!/bin/sh
 [ "$1" = explore ] || exit 0
 echo call >>{folder}/calls
+echo "$@" >{folder}/arguments
 mkdir -p exploration && cp {folder}/given.json exploration/explore.json && echo {{}}
 exit {code}
 """
@@ -30,24 +30,29 @@ class Explored(unittest.TestCase):
     def explore(self, flaw, kinds, hold_s=4):
         self.folder = fresh_runs(f"known-bugs-{flaw}-{hold_s}")
         (self.folder / "tests").symlink_to(ROOT / "tests")
-        scope = {"parts": ["payout"], "skip": [kind for kind in KINDS if kind not in kinds]}
+        scope = {"parts": ["payout"], "skip": [kind for kind in KINDS if kind not in kinds],
+                 "absence_ms": 1000}
         text = (ROOT / "tests/known_bugs/wallet/experiment.yaml").read_text()
         text = re.sub(r"hold_blocks_s: .*", f"hold_blocks_s: {hold_s}", text)
-        (self.folder / "e.yaml").write_text(
-            re.sub(r"explore: .*", f"explore: {json.dumps(scope)}", text))
+        (self.folder / "e.yaml").write_text(f"{text}    explore: {json.dumps(scope)}\n")
         values = dict(zip(["api_port", "node_port", "node_tap_port"], free_ports(3)), flaw=flaw,
                       timeout_s=60)  # on a busy machine, a message can be held for seconds
-        done = self.roulette("explore", "e.yaml", "--out", "out", "--minutes", "15",
+        done = self.roulette("explore", "e.yaml", "--out", "out", "--minutes", "15", *few_copies(),
                              *(f"--var={name}={value}" for name, value in values.items()))
         self.assertTrue((self.folder / "out/explore.json").exists(), done.stderr)
         return done, json.loads((self.folder / "out/explore.json").read_text())
 
+    def repeated_finding(self, done, explored):
+        """Two copies can fail at once, and then only one of their findings need be repeated."""
+        self.assertEqual({one["code"] for one in explored["findings"]}, {"paid-twice"})
+        repeated = [one for one in explored["findings"] if one["repeated_run"]]
+        self.assertTrue(repeated, done.stderr)
+        return repeated[0]
+
     def test_bug(self):
         done, explored = self.explore("batch-repeated", ["SIGKILL"])
         self.assertEqual((done.returncode, explored["verdict"]), (1, "fail"), done.stderr)
-        finding = explored["findings"][-1]
-        self.assertEqual(finding["code"], "paid-twice")
-        self.assertTrue(finding["repeated_run"], done.stderr)
+        finding = self.repeated_finding(done, explored)
         self.assertEqual([(cell["fault"], cell["victims"]) for cell in explored["cells"]
                           if cell["id"] in finding["cells"]], [("SIGKILL", ["payout"])])
         tried = [run["cells"] for run in explored["runs"]]
@@ -59,15 +64,13 @@ class Explored(unittest.TestCase):
     def test_twin(self):
         done, explored = self.explore("none", ["lose-answer", "connection-reset"])
         self.assertEqual((done.returncode, explored["verdict"]), (0, "pass"), done.stderr)
-        self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
+        self.assertEqual({cell["status"] for cell in explored["cells"] if cell["tier"] != "search"},
+                         {"held"})
         self.assertIn("node-rpc.send.answer.before", [cell["point"] for cell in explored["cells"]])
-        self.assertEqual(explored["runs"][-1]["purpose"], "close")
         self.assertIn("connection-reset", [cell["fault"] for cell in explored["cells"]])
+        self.check_bundle()
 
-    def surveyed(self, flaw, code):
-        done, explored = self.explore(flaw, QUICK_KINDS, hold_s=11)
-        self.assertEqual(done.returncode, code, done.stderr)
-        self.assertEqual(explored["runs"][1]["purpose"], "survey")
+    def check_bundle(self):
         self.assertEqual(self.roulette("key", "new", "--key", "key.pem").returncode, 0)
         self.assertEqual(self.roulette("bundle", "out", "--key", "key.pem").returncode, 0)
         bundle = self.folder / "out.tar"
@@ -75,20 +78,12 @@ class Explored(unittest.TestCase):
             checked = subprocess.run([*verifier, bundle], text=True, capture_output=True,
                                      timeout=120 * PATIENCE)
             self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
-        return explored
 
-    def test_survey_of_bug(self):
-        explored = self.surveyed("retry-after-lost-answer", 1)
-        finding, = explored["findings"]
-        self.assertEqual((finding["code"], finding["first_run"]),
-                         ("paid-twice", explored["runs"][1]["folder"]))
-        self.assertNotIn("survey", (self.folder / "out" / finding["reproduction"]).read_text())
-
-    def test_survey_of_twin(self):
-        explored = self.surveyed("none", 0)
-        survey = explored["runs"][1]
-        self.assertEqual(survey["verdict"], "inconclusive")
-        self.assertNotIn(survey["folder"], [cell["run"] for cell in explored["cells"]])
+    def test_bug_under_long_holds(self):
+        done, explored = self.explore("retry-after-lost-answer", ["lose-answer"], hold_s=11)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(self.repeated_finding(done, explored)["cells"][0], r"\.send\.answer\.")
+        self.check_bundle()
 
 
 class Command(unittest.TestCase):
@@ -168,6 +163,14 @@ class Command(unittest.TestCase):
         code, table = self.benchmark(0, [], tool=tool)
         self.assertEqual(code, 2)
         self.assertIn("**skipped**: build/absent is missing", table)
+
+    def test_the_number_of_copies_is_passed_on_only_if_it_is_given(self):
+        for flags in ([], ["--copies=0"], ["--copies=3"]):
+            self.assertEqual(self.benchmark(0, [], "wallet/none", *flags)[0], 0)
+            given = (self.folder / "arguments").read_text().split()
+            self.assertEqual([word for word in given if word.startswith("--copies")], flags)
+        for flags in (["--copies=-1"], ["--copies=0", "--self-check"]):
+            self.assertEqual(self.benchmark(0, [], "wallet/none", *flags), (64, ""))
 
     def test_an_unknown_name_is_refused(self):
         self.assertEqual(self.benchmark(0, [], "wallet/absent"), (64, ""))

@@ -9,7 +9,7 @@ import sys
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, roulette
+from run_tool import PATIENCE, ROOT, TOOL, few_copies, fresh_runs, main, roulette
 
 EXAMPLES = ROOT / "chaos/experiments"
 KEY = "024d7ad2d8d0ed68798db26d855e2fe2b272cbe4e07fe7f62c9d6e8faff626c040"
@@ -25,7 +25,7 @@ class Observe(unittest.TestCase):
             {"name": "quorum-roulette", "version": 1, "system": system,
              "workload": {"clients": 1, "rate_per_s": 0, "duration_s": 20}}]}))
         done = roulette("explore", str(path), "--observe", "--out", str(out), "--runs",
-                        str(self.folder / "runs"), timeout=70 * PATIENCE)
+                        str(self.folder / "runs"), *few_copies(), timeout=70 * PATIENCE)
         self.assertEqual(done.returncode, 2, done.stderr)  # no cell was tried
         explored = json.loads((out / "explore.json").read_text())
         self.assertEqual([run["verdict"] for run in explored["runs"]], ["pass"], done.stderr)

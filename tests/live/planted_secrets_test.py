@@ -200,8 +200,9 @@ class Planted(unittest.TestCase):
                           explanation=self.tool("explain", run, "--json").stdout)
 
     def test_exploration(self):
-        self.write(dies=True, explore={"skip": ["SIGSTOP"]})
-        explore = ("explore", "e.yaml", *self.variable, "--out", "found", "--junit", "junit.xml")
+        self.write(dies=True, explore={"skip": ["SIGSTOP"], "absence_ms": 1000})
+        explore = ("explore", "e.yaml", *self.variable, "--out", "found", "--junit", "junit.xml",
+                   "--copies", 0)
         self.tool(*explore, "--observe", codes=(0, 2))
         (self.folder / "serve.mark").unlink()
         with self.on_another_machine():

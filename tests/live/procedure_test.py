@@ -15,7 +15,7 @@ from unittest import mock
 
 import run_tool
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, records, run_folder
+from run_tool import PATIENCE, ROOT, TOOL, few_copies, fresh_runs, records, run_folder
 from stopped_run import StoppedRun
 
 sys.path.append(str(ROOT / "tools"))
@@ -204,11 +204,13 @@ class Group(ProcedureCase):
 
     def test_explored(self):
         self.load("stale-peer-session")
+        self.experiment["explore"]["absence_ms"] = 2000
         self.write()
-        self.call(1, TOOL, "explore", "e.yaml", "--out", "out", "--minutes", "8", timeout=600)
-        finding = json.loads((self.folder / "out/explore.json").read_text())["findings"][0]
-        self.assertEqual(finding["code"], "procedure-hangs")
-        self.assertTrue(finding["reproduction"])
+        self.call(1, TOOL, "explore", "e.yaml", "--out", "out", "--minutes", "8", *few_copies(),
+                  timeout=600)
+        findings = json.loads((self.folder / "out/explore.json").read_text())["findings"]
+        self.assertEqual({one["code"] for one in findings if one["reproduction"]},
+                         {"procedure-hangs"})
         self.verify("out")
 
 

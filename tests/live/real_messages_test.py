@@ -9,7 +9,7 @@ import sys
 import unittest
 
 from ports import free_ports
-from run_tool import ROOT, TOOL, fresh_runs, main
+from run_tool import ROOT, TOOL, few_copies, fresh_runs, main
 from signer_accounts_test import codes
 from signer_examples_test import Copy, side_by_side
 
@@ -75,7 +75,14 @@ class Checkout(Copy):
         return self.run("e.yaml")
 
     def explore(self, file, **values):
-        done = self.call(TOOL, "explore", file, "--out", "out", "--minutes", "12",
+        """Its absences end soon after the `outage_ms` of these files."""
+        text = (self.folder / file).read_text()
+        text = text.replace("explore: {", "explore: {absence_ms: 5000, ")
+        text = text.replace("explore:\n", "explore:\n      absence_ms: 5000\n")
+        self.test.assertIn("absence_ms", text)
+        (self.folder / "e.yaml").write_text(text)
+        done = self.call(TOOL, "explore", "e.yaml", "--out", "out", "--minutes", "12",
+                         *few_copies(),
                          *(f"--var={name}={value}" for name, value in values.items()),
                          timeout=880)  # its budget, and the run that has begun by then
         self.test.assertTrue((self.folder / "out/explore.json").exists(), done.stderr)

@@ -29,11 +29,24 @@ LAUNCHED = "ROULETTE_TEST_KEEPS" in os.environ  # by tests/harness/launch.py
 EXPERIMENT = ROOT / "tests/live/run_short.yaml"
 GONE_WITHIN_S = 10
 PATIENCE = 4  # times what an idle machine needs; a limit ends what hangs and measures nothing
-# The flags of a second call of `explore`: it tries one cell, and repeats a finding once.
+# The flags of a second call of `explore`: it tries one cell, and repeats a finding three times.
 ONE_CELL = ("--minutes", "0.01")
 
 if LAUNCHED:
     command_log.start(TOOL, RUNS / "commands.ndjson")
+
+
+def has_namespaces():
+    """Whether this machine allows what a local copy of a system needs."""
+    as_user = ["--map-current-user"] if os.geteuid() else []
+    return shutil.which("unshare") and subprocess.run(
+        ["unshare", *as_user, "--net", "--pid", "--fork", "--mount-proc", "true"],
+        capture_output=True, timeout=30).returncode == 0
+
+
+def few_copies():
+    """The flags of an exploration that leaves room for the tests beside it."""
+    return "--copies", "2" if has_namespaces() else "0"
 
 
 def fresh_runs(name):

@@ -11,7 +11,7 @@ tool_test(NAME "a kill of another instance counts where the file intends it" TIM
   SLOW COMMAND replicas_test.py Replicas.test_intended)
 tool_test(NAME "explore finds an expired lock behind a sticky load balancer" TIMEOUT 900
   SLOW COMMAND explore_takeover_test.py StickyReplicas.test_expired_lock)
-tool_test(NAME "a pass names the pauses that ended before a sticky load balancer failed over"
+tool_test(NAME "a pass names absences that are too short for a sticky load balancer to fail over"
   TIMEOUT 600 SLOW COMMAND explore_takeover_test.py StickyReplicas.test_named)
 tool_test(NAME "explore finds the stale write of a signer's replica after a slow failover"
   TIMEOUT 600 SLOW COMMAND explore_takeover_test.py StickySentries.test_stale_write)

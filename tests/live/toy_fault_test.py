@@ -100,9 +100,10 @@ class Stutter(StoreCase):
                            "skip: [SIGKILL, SIGTERM, SIGSTOP, rolling-restart, overtake, "
                            "error-answer, reject-broadcast, duplicate, late-retry], ")
         out = self.folder / "explored"
-        explore = (TOY, "explore", "store.yaml", "--runs", self.runs, "--out", out)
+        explore = (TOY, "explore", "store.yaml", "--runs", self.runs, "--out", out,
+                   *run_tool.few_copies())
         self.call(2, *explore, "--observe")
-        printed = self.call(2, *explore, *ONE_CELL)  # it leaves out the closing run
+        printed = self.call(0, *explore, *ONE_CELL)
         cell, = [one for one in json.loads((out / "explore.json").read_text())["cells"]
                  if one["faults"]]
         self.assertEqual((cell["id"], cell["status"], cell["sentence"]),

@@ -114,12 +114,12 @@ class Store(StoreCase):
         (self.folder / "store.yaml").write_text(self.file.replace(
             "explore: {", "explore: {skip: [SIGSTOP, SIGTERM, duplicate, late-retry], "))
         explore = (TOY, "explore", "store.yaml", "--var", "bug=buffers", "--runs", self.runs,
-                   "--out", out)
+                   "--out", out, "--copies", "0")
         self.call(2, *explore, "--observe")
         self.call(1, *explore, *ONE_CELL)
         explored = json.loads((out / "explore.json").read_text())
         self.assertEqual([run["purpose"] for run in explored["runs"]],
-                         ["observe", "cells", "repeat"])
+                         ["observe", "cells", *["repeat"] * 3])
         finding = explored["findings"][0]
         self.assertEqual((finding["invariant"], finding["code"]), ("writes-kept", "write-lost"))
         bundle = self.bundle(out)

@@ -21,4 +21,4 @@ extensions:
     workload: {clients: 0, rate_per_s: 20, duration_s: 8, undisturbed_s: 1}
     faults:
       - {target: {part: store}, trigger: {at_ms: 1500}, signal: SIGKILL}
-    explore: {pause_ms: 500}
+    explore: {absence_ms: 1000, pause_ms: 500}
