@@ -100,11 +100,11 @@ TEST_CASE("copies: data around a folder that all copies write is refused") {
   CHECK_THAT(view.error().message, Catch::Contains((data / "rules").string()));
 }
 
-TEST_CASE("copies: their number leaves a fifth of the processors, and some memory") {
+TEST_CASE("copies: their number leaves a tenth of the processors, and some memory") {
   const auto [run_share, other_share, run_mib, expected] =
-      GENERATE(table<double, double, double, std::uint32_t>({{0.075, 0, 100, 10},
-                                                             {0.075, 0.3, 100, 5},
-                                                             {0.075, 1, 100, 3},
+      GENERATE(table<double, double, double, std::uint32_t>({{0.085, 0, 100, 10},
+                                                             {0.085, 0.3, 100, 6},
+                                                             {0.085, 1, 100, 3},
                                                              {0.001, 0, 100, 32},
                                                              {0.001, 0, 2000, 7}}));
   Machine machine;
@@ -115,14 +115,14 @@ TEST_CASE("copies: their number leaves a fifth of the processors, and some memor
 
 TEST_CASE("copies: runs that are idle for a while do not invite many more") {
   Machine machine;
-  machine.work(600, 0.075);
+  machine.work(600, 0.085);
   machine.work(20, 0.02);
   CHECK(machine.runs <= 13);
 }
 
 TEST_CASE("copies: each stall lowers their number for good, down to one") {
   Machine machine;
-  machine.work(600, 0.075);
+  machine.work(600, 0.085);
   for (const std::uint32_t expected : {7U, 5U, 3U, 2U, 1U, 1U}) {
     machine.capacity.reduce(machine.runs);
     machine.runs = 1;

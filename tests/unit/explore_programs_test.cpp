@@ -1,4 +1,5 @@
 // An exploration notices that a part's program has changed, however the part is started.
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -9,6 +10,8 @@
 
 #include "chaos/explore/programs.h"
 #include "common/json/json.h"
+#include "common/runtime/environment.h"
+#include "tests/unit/planned_exploration.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::explore {
@@ -77,4 +80,19 @@ TEST_CASE("a run that tested another build is told from one with another helper 
 }
 
 }  // namespace
+TEST_CASE("a change to a program that is found on the PATH is noticed") {
+  const runtime::test::TemporaryFolder folder;
+  const test::Service service;
+  const auto digest_with = [&](const char* text) {
+    std::ofstream(folder / "payout-api") << text;
+    std::filesystem::permissions(folder / "payout-api", std::filesystem::perms::owner_all);
+    return programs_digest(*service.file.system);
+  };
+  const std::string path = runtime::environment_value("PATH").value();
+  REQUIRE(::setenv("PATH", folder.path().c_str(), 1) == 0);
+  CHECK(digest_with("correct") == digest_with("correct"));
+  CHECK(digest_with("correct") != digest_with("pays twice"));
+  REQUIRE(::setenv("PATH", path.c_str(), 1) == 0);
+}
+
 }  // namespace roulette::chaos::explore

@@ -307,17 +307,6 @@ TEST_CASE("a message has the user's name, or else its most specific name that re
   CHECK(seen->background.at(0).spared.kill == KillSpared::No);  // a rare write is tried too
 }
 
-TEST_CASE("an unnumbered path keeps each folder, and the letters beside a number") {
-  CHECK(unnumbered_path("/a/data/nonce_01.db") == "/a/data/nonce_*.db");
-  CHECK(unnumbered_path("/node1/shard-2/secp256k1.db") == "/node1/shard-*/secp*k*.db");
-  CHECK(unnumbered_path("/pg_wal/00000001000000000000000A") == "/pg_wal/*");
-  CHECK(unnumbered_path("/facade/tmp3fa91c02") == "/facade/tmp*");
-  CHECK(unnumbered_path("/3f2504e0-beef-41d3-9a0c-0305e82c3301.json") == "/*-*-*-*-*.json");
-  CHECK(unnumbered_path("/wal/01J9ZQ4K7XW3R8M2T5VBNHC6YD.log") == "/wal/*.log");
-  CHECK(unnumbered_path("/signedAttestations001.db") == "/signedAttestations*.db");
-  CHECK(unnumbered_path("/données (1)") == "/données (*)");
-}
-
 TEST_CASE("a file pattern has no segment number and no random part") {
   CHECK(file_pattern("/db/pg_wal/000000010000000000000001") == "pg_wal/*");
   CHECK(file_pattern("/r/appendonly.aof.12.incr.aof") == "appendonly.aof.*.incr.aof");

@@ -1,22 +1,15 @@
-// Small services, their plans, and the records of runs that never took place: for tests of what an
-// exploration must plan and what `verify` checks in it.
+// Small services and their plans, for tests of an exploration that start no process.
 #pragma once
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <string>
 #include <vector>
 
 #include <catch2/catch.hpp>
 
 #include "chaos/evidence/exploration/claims.h"
-#include "chaos/explore/follow_ups.h"
-#include "chaos/explore/retry_pauses.h"
-#include "chaos/explore/search.h"
-#include "chaos/explore/untried_calls.h"
+#include "chaos/explore/results.h"
 #include "common/json/json.h"
-#include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::explore::test {
 
@@ -75,6 +68,7 @@ inline std::string on_host(std::string text, bool with_store) {
 }
 
 inline constexpr char kKillAtPayment[] = "node.pay.answer.before/SIGKILL/sender";
+inline constexpr char kLostClaim[] = "db.claim.answer.before/lose";
 
 inline Step step_of(const std::string& call, StepKind kind) {
   Step step;
@@ -87,11 +81,20 @@ inline Step step_of(const std::string& call, StepKind kind) {
   return step;
 }
 
+inline Step sync_of(const std::string& part) {
+  Step step;
+  step.point = part + ".fsync.before";
+  step.kind = StepKind::BeforeCall;
+  step.via = part;
+  step.senders = {part};
+  return step;
+}
+
 // The service stores an order and accepts it. A worker claims it, pays it and records that.
 struct Service {
-  explicit Service(const char* text = kPayouts) {
-    const Result<chaos::experiment::Experiment> parsed =
-        chaos::experiment::parse_experiment(text, "service.yaml");
+  explicit Service(const std::string& text = kPayouts) {
+    const Result<experiment::Experiment> parsed =
+        experiment::parse_experiment(text, "service.yaml");
     if (!parsed) FAIL(parsed.error().message);
     file = *parsed;
     workload = workload_cells(file);
@@ -106,14 +109,15 @@ struct Service {
     }
   }
   [[nodiscard]] CellPlan plan() const {
-    return plan_cells(file, chaos::experiment::explore_scope(file).value(), workload, seen);
+    return plan_cells(file, experiment::explore_scope(file).value(), workload, seen);
   }
   [[nodiscard]] CellPlan second_faults(const Cell& first, const std::vector<Step>& recovery) const {
-    return plan_second_faults(file, chaos::experiment::explore_scope(file).value(), workload, seen,
-                              first, recovery);
+    return {plan_second_faults(file, experiment::explore_scope(file).value(), workload, seen, first,
+                               recovery),
+            {}};
   }
 
-  chaos::experiment::Experiment file;
+  experiment::Experiment file;
   WorkloadCells workload;
   Observation seen;
 };
@@ -131,7 +135,7 @@ inline json rules_of(const CellPlan& plan, const std::string& id) {
 }
 
 inline bool prevents_a_pass(const Cell& cell) {
-  return cell.result.status == chaos::record::CellStatus::Unproven && !is_open(cell);
+  return cell.result.status == record::CellStatus::Unproven && !cell.is_open();
 }
 
 using Sentences = std::vector<std::string>;
@@ -141,125 +145,24 @@ inline const Sentences kNoSentences;  // a failed comparison prints the others
 struct Planned {
   explicit Planned(Service planned) : service(std::move(planned)) {
     state.observation = service.seen;
-    state.runs.push_back({"runs/1", Purpose::Cells, {}, "pass", "", 0, 0});
+    state.runs.push_back({"runs/1", Purpose::Cells, {}, "pass", "", 0, 1});
     add(service.plan());
-    state.runs.push_back({"runs/closing", Purpose::Close, {}, "pass", "", 0, 0});
   }
   void add(const CellPlan& plan) {
-    Search(state, service.workload).add(plan);
-    RunEntry& run =
-        state.runs.back().purpose == Purpose::Close ? state.runs.front() : state.runs.back();
+    add_cells(plan, state);
+    RunEntry& run = state.runs.front();
     for (Cell& cell : state.cells) {
-      if (!is_open(cell)) continue;
-      cell.result.status = chaos::record::CellStatus::Exercised;
+      if (!cell.is_open()) continue;
+      cell.result.status = record::CellStatus::Exercised;
       cell.result.run_folder = run.folder;
       run.cells.push_back(cell.result.id);
     }
   }
-  [[nodiscard]] Exploration without(const std::string& id) const {
-    Exploration out = state;
-    REQUIRE(std::erase_if(out.cells, [&](const Cell& cell) { return cell.result.id == id; }) == 1);
-    return out;
-  }
-  [[nodiscard]] chaos::evidence::Claims claims(const Exploration& of) const {
-    return {of, service.file, scope};
-  }
+  [[nodiscard]] evidence::Claims claims() const { return {state, service.file, scope}; }
 
   Service service;
-  chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
+  experiment::ExploreScope scope = experiment::explore_scope(service.file).value();
   Exploration state;
-};
-
-// A run that passed. Its cells take turns of 100 s, and the faults of each take 1 s.
-struct FollowedRun {
-  explicit FollowedRun(Planned& its_exploration, const Sentences& cells)
-      : planned(its_exploration) {
-    for (const char* run : {"runs/1", "runs/2"}) {
-      std::filesystem::create_directories(folder / run / "state");
-      for (const char* name : {"history.ndjson", "state/taps.ndjson", "state/payments.ndjson"})
-        std::ofstream(folder / run / name) << "";
-    }
-    std::ofstream(folder / "runs/1/faults.ndjson") << "";
-    planned.state.runs.push_back({"runs/2", Purpose::Cells, cells, "pass", "", 0, 0});
-    std::int64_t rule = 0;
-    std::int64_t turn_s = 0;
-    for (const std::size_t i : cells_named(planned.state, cells)) {
-      turn_s += 100;
-      for (std::int64_t n = 0; n < std::ssize(planned.state.cells[i].rules); ++n)
-        write("faults.ndjson", {{"rule", rule++},
-                                {"fired", true},
-                                {"due_us", seconds(turn_s - 1).us},
-                                {"proof", {{"sent_us", seconds(turn_s + n).us}}},
-                                {"ready_us", seconds(turn_s + n + 1).us}});
-    }
-  }
-  void write(const char* name, const json& line) const {
-    std::ofstream(folder / "runs/2" / name, std::ios::app) << line << "\n";
-  }
-  void call(std::int64_t at_s, const char* tap, const char* method, const char* access = "") const {
-    for (const bool answer : {false, true})
-      write("state/taps.ndjson", {{"record", "message"},
-                                  {"t_us", seconds(at_s).us},
-                                  {"tap", tap},
-                                  {"method", method},
-                                  {"answer", answer},
-                                  {"access", access}});
-  }
-  // The fault of this rule had the part down for a second, and an operation passed two later.
-  void restart(std::int64_t rule, const char* part, std::int64_t at_s,
-               const char* signal = "SIGKILL", const char* point = "") const {
-    write("faults.ndjson", {{"rule", rule},
-                            {"fired", true},
-                            {"victim", part},
-                            {"signal", signal},
-                            {"point", point},
-                            {"proof", {{"sent_us", seconds(at_s - 1).us}}},
-                            {"restarted_us", seconds(at_s).us},
-                            {"ready_us", seconds(at_s + 1).us},
-                            {"passed_us", seconds(at_s + 2).us}});
-  }
-  void file_call(std::int64_t at_s, const char* part, const char* call, const char* path,
-                 const char* from = "", const char* kind = "restart-call", int repeats = 0) const {
-    write("state/parts.ndjson", {{"record", kind},
-                                 {"t_us", seconds(999).us},
-                                 {"at_us", seconds(at_s).us},
-                                 {"part", part},
-                                 {"point", call},
-                                 {"subject", path},
-                                 {"from", from},
-                                 {"repeats", repeats}});
-  }
-  // A call of `api` that has these further keys.
-  void call_after(std::int64_t at_s, const char* call, const char* path, json keys) const {
-    keys.update({{"record", "restart-call"},
-                 {"t_us", 1},
-                 {"at_us", seconds(at_s).us},
-                 {"part", "api"},
-                 {"point", call},
-                 {"subject", path}});
-    write("state/parts.ndjson", keys);
-  }
-  // With the gaps and the untried calls that its end adds.
-  [[nodiscard]] Exploration finished() const {
-    Exploration state = planned.state;
-    state.runs = {state.runs.back()};  // the others have no records
-    for (const Cell& gap :
-         name_untried_calls(planned.service.file, planned.service.workload, folder.path(), state))
-      state.cells.push_back(gap);
-    return state;
-  }
-  [[nodiscard]] Sentences untried_recoveries() const {
-    const Exploration state = finished();
-    REQUIRE(state.cells.size() == planned.state.cells.size());
-    return state.untried_recoveries;
-  }
-  [[nodiscard]] CellPlan follow_ups() const {
-    return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
-                          planned.state, folder.path(), planned.state.runs.back());
-  }
-
-  Planned& planned;
-  runtime::test::TemporaryFolder folder;
 };
 
 inline Sentences ids_in(const CellPlan& plan) {

@@ -12,7 +12,6 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_source.h"
 #include "chaos/explore/programs.h"
-#include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_claims.h"
@@ -361,8 +360,8 @@ TEST_CASE("a continued exploration upgrades pods again, unless the file names a 
   REQUIRE(exploration.cells.size() == 2);
   for (explore::Cell& cell : exploration.cells) cell.result.status = record::CellStatus::Exercised;
   CHECK(explore::reopen_tagged_upgrades(*file.system, exploration) == has_tag);
-  CHECK_FALSE(explore::is_open(exploration.cells[0]));
-  CHECK(explore::is_open(exploration.cells[1]) == has_tag);
+  CHECK_FALSE(exploration.cells[0].is_open());
+  CHECK(exploration.cells[1].is_open() == has_tag);
 }
 
 TEST_CASE("a change of image is proven only if no container has kept its digest") {

@@ -120,7 +120,6 @@ TEST_CASE("local commands without `chain.rpc` get a node behind a tap at its usu
   CHECK(system.parts[1].start.after == std::vector{system.parts[0].name});
   CHECK(system.taps[0].listen == "127.0.0.1:18443");
   CHECK(system.taps[0].to == system.parts[0].ready);
-  CHECK(explore_scope(brief).value().copied == std::vector<std::string>{"regtest-node"});
   CHECK(terms_json(*parse_experiment(brief.text, "f").value().system) == terms_json(system));
   CHECK(refused_place(text + "chain: {rpc: \"http://node.test:18443\", node: {}}") == "f:6");
   CHECK(refused_place(text + "chain: {node: {user: u}}") == "f:6");

@@ -1,0 +1,106 @@
+// What a run that did not fail means for its cells, and for the verdict of the exploration.
+#include <algorithm>
+#include <string>
+
+#include <catch2/catch.hpp>
+
+#include "tests/unit/made_up_runs.h"
+
+namespace roulette::chaos::explore::test {
+namespace {
+
+RunOutcome with_doubt(RunOutcome outcome) {
+  outcome.verdict = VerdictKind::Inconclusive;
+  outcome.is_sound = false;
+  return outcome;
+}
+
+}  // namespace
+
+TEST_CASE("an exploration passes when every cell has held, and not before") {
+  MadeUpRuns runs(GENERATE(as<const char*>(), kPayouts, kSigners));
+  const std::size_t slow = runs.start_closed({kKillAtPayment});
+  runs.explore();
+  CHECK(runs.with(CellStatus::NotRun) == Sentences{kKillAtPayment});
+  CHECK(verdict_of(runs.state) == VerdictKind::Inconclusive);
+  runs.end(slow, runs.outcome(slow));
+  CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("a doubt about one fault keeps the other cells, and its cell is tried again alone") {
+  MadeUpRuns runs;
+  const std::size_t run = runs.start_closed({kLostClaim, kKillAtPayment});
+  RunOutcome outcome = runs.outcome(run);
+  outcome.verdict = VerdictKind::Inconclusive;
+  outcome.cells[0].injection = InjectionStatus::NotProven;
+  runs.end(run, outcome);
+  CHECK(runs.cell(kKillAtPayment).has_held());
+  CHECK(runs.with(CellStatus::Unproven) == Sentences{kLostClaim});
+  CHECK(runs.schedule().next_cells(600).size() == 1 + closing_cells(runs.state).size());
+  runs.explore();
+  CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("no cell holds in a run that has not proven its closing cells") {
+  MadeUpRuns runs;
+  runs.unreachable = ids_of(runs.state, closing_cells(runs.state));
+  runs.explore();
+  CHECK(runs.with(CellStatus::Exercised) == kNoSentences);
+  CHECK(verdict_of(runs.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a cell that is never reached, or makes its runs inconclusive, prevents a pass") {
+  MadeUpRuns runs;
+  const bool is_reached = GENERATE(false, true);
+  if (is_reached)
+    runs.verdict = when_all({kLostClaim}, VerdictKind::Inconclusive);
+  else
+    runs.unreachable = {kLostClaim};
+  runs.explore();
+  CHECK(runs.with(is_reached ? CellStatus::Unproven : CellStatus::Unreachable) ==
+        Sentences{kLostClaim});
+  CHECK(runs.with(CellStatus::Exercised).size() == runs.state.cells.size() - 1);
+  CHECK(verdict_of(runs.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("runs that pass make up for one that was stopped, unless it left a lasting doubt") {
+  MadeUpRuns runs;
+  const std::size_t run = runs.start_closed({kLostClaim});
+  RunOutcome outcome = with_doubt(runs.outcome(run));
+  outcome.interrupted = true;
+  outcome.has_lasting_doubt = GENERATE(false, true);
+  runs.end(run, outcome);
+  CHECK(runs.with(CellStatus::Exercised) == kNoSentences);
+  CHECK(runs.cell(kLostClaim).attempts == 0);
+  runs.explore();
+  CHECK((verdict_of(runs.state) == VerdictKind::Pass) == !outcome.has_lasting_doubt);
+}
+
+TEST_CASE("a later call tries the cells of a run that was killed, and cannot pass") {
+  MadeUpRuns runs;
+  rule_out_pass(runs.start_closed({kLostClaim}), "it has no verdict", runs.state);
+  runs.explore();
+  CHECK(runs.cell(kLostClaim).has_held());
+  CHECK(verdict_of(runs.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a second fault that no recovery reaches moves to the search") {
+  MadeUpRuns runs;
+  const Cell second =
+      runs.service
+          .second_faults(runs.cell(kKillAtPayment), {step_of("node.find", StepKind::Answer)})
+          .cells.at(0);
+  add_cells({{second}, {}}, runs.state);
+  for (std::uint32_t i = 0; i < kMostAttempts; ++i) {
+    CHECK(runs.cell(second.result.id).tier != Tier::Search);
+    const std::size_t run = runs.start_closed({second.result.id});
+    RunOutcome outcome = runs.outcome(run);
+    outcome.cells[0].injection = InjectionStatus::NotReached;
+    runs.end(run, outcome);
+  }
+  runs.explore();
+  CHECK(runs.with(CellStatus::Unreachable) == Sentences{second.result.id});
+  CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
+}  // namespace roulette::chaos::explore::test
