@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <set>
 
+#include "chaos/fault/fault_kind.h"
+
 namespace roulette::chaos::explore {
 namespace {
 
@@ -11,13 +13,28 @@ using record::CellStatus;
 
 constexpr std::size_t kMostPlannedCells = kMostCells - 500;  // the rest is room for gaps
 
+// The steps of a procedure or an upgrade are planned work, and not those of a recovery.
+bool ends_in_recovery(const CellRules& rules) {
+  if (!ends_at_provoked_call(rules)) return false;
+  const fault::FaultKind* first = fault::find_fault(rules.front().kind);
+  return first == nullptr || !(first->is_activity || first->one_by_one);
+}
+
 // A recovery that did not make its call again in any attempt does not always make it. So that call
 // is not a step that a pass can require, and its cell joins the search.
 void use_attempt(Cell& cell, CellStatus status, const std::string& reason, const RunEntry& run,
                  const CellOutcome& seen) {
   decide(cell, status, reason, run.folder, seen);
-  const bool missed_second_fault = status == CellStatus::Unreachable && !seen.victim_names.empty() && ends_at_provoked_call(cell.rules);
+  const bool missed_second_fault = status == CellStatus::Unreachable &&
+                                   !seen.victim_names.empty() && ends_in_recovery(cell.rules);
   if (++cell.attempts == kMostAttempts && missed_second_fault) cell.tier = Tier::Search;
+}
+
+// All runs share a closing cell, so its attempts can run out beside a run that holds it. A stall
+// uses none of them, because it meets all runs at once and would end the exploration.
+bool can_decide(const RunOutcome& outcome, bool counts, const Cell& cell) {
+  if (cell.tier != Tier::Closing) return cell.is_open();
+  return counts ? !cell.has_held() && !cell.has_failed() : cell.is_open() && !outcome.has_stalled;
 }
 
 void note_times(const Exploration& exploration, const CellList& cells, const RunOutcome& outcome,
@@ -78,7 +95,7 @@ void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& explo
   for (std::size_t i = 0; i < cells.size(); ++i) {
     Cell& cell = exploration.cells[cells[i]];
     const CellOutcome& seen = outcome.cells[i];
-    if (!cell.is_open() || seen.injection == InjectionStatus::NotTried) continue;
+    if (!can_decide(outcome, counts, cell) || seen.injection == InjectionStatus::NotTried) continue;
     // The stall may hide harm that it has done, so a pass needs its result.
     if (outcome.has_stalled && cell.tier == Tier::Search) cell.tier = Tier::Messages;
     if (seen.injection == InjectionStatus::NotReached)

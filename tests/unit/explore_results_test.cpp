@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/explore/record/cell_labels.h"
 #include "tests/unit/made_up_runs.h"
 
 namespace roulette::chaos::explore::test {
@@ -100,6 +101,52 @@ TEST_CASE("a second fault that no recovery reaches moves to the search") {
   }
   runs.explore();
   CHECK(runs.with(CellStatus::Unreachable) == Sentences{second.result.id});
+  CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("a fault in a procedure that is never reached prevents a pass") {
+  std::string text = kPayouts;
+  text.insert(text.find("      taps:"),
+              "      procedures: {rotate: {command: [rotate], repeatable: true}}\n");
+  MadeUpRuns runs(text.c_str());
+  CellRule loss{.kind = "lose-request", .target = {TargetKind::Tap, "db"}};
+  loss.trigger = CellTrigger{.point = "db.rotate.request.before"};
+  loss.during_recovery = true;
+  const CellRule procedure{.kind = "procedure", .target = {TargetKind::Procedure, "rotate"}};
+  const Cell missed = labelled_cell("", {}, {procedure, loss});
+  add_cells({{missed}, {}}, runs.state);
+  for (std::uint32_t i = 0; i < kMostAttempts; ++i) {
+    const std::size_t run = runs.start_closed({missed.result.id});
+    RunOutcome outcome = runs.outcome(run);
+    outcome.cells[0].injection = InjectionStatus::NotReached;
+    runs.end(run, outcome);
+  }
+  runs.explore();
+  CHECK(runs.with(CellStatus::Unreachable) == Sentences{missed.result.id});
+  CHECK(verdict_of(runs.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("the cells of runs that met a stall are tried again, also if all first runs met it") {
+  MadeUpRuns runs;
+  for (std::uint32_t i = 0; i < runs.copies; ++i) runs.start(runs.schedule().next_cells(600));
+  for (std::size_t run = 0; run < runs.copies; ++run) {
+    RunOutcome outcome = with_doubt(runs.outcome(run));
+    outcome.has_stalled = true;
+    runs.end(run, outcome);
+  }
+  CHECK(runs.with(CellStatus::Exercised) == kNoSentences);
+  runs.explore();
+  CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("a sound run holds the closing cells, although runs beside it used up their attempts") {
+  MadeUpRuns runs;
+  for (std::uint32_t i = 0; i <= kMostAttempts; ++i) runs.start(runs.schedule().next_cells(600));
+  for (std::size_t run = 0; run < kMostAttempts; ++run)
+    runs.end(run, with_doubt(runs.outcome(run)));
+  CHECK(runs.schedule().next_cells(600).empty());
+  runs.end(kMostAttempts, runs.outcome(kMostAttempts));
+  runs.explore();
   CHECK(verdict_of(runs.state) == VerdictKind::Pass);
 }
 
