@@ -92,15 +92,14 @@ class FollowUps {
     return out;
   }
 
-  // One fault before a call is enough, unless its cell has missed the call. But what a start
-  // repairs depends on where its part was killed, so each kill between that part's own writes is
-  // tried.
+  // One fault before a call is enough, unless its cell has missed the call. But what a part repairs
+  // depends on where it was killed, so each kill between its own writes is tried.
   void add_provoked(const Cell& first, const ProvokedStep& provoked) {
     std::vector<Cell> cells =
         draft_provoked_faults(explored_, scope_, workload_, seen_, first, provoked.step);
     const std::optional<CellTrigger>& at = first.rules.back().trigger;
     const auto call = at ? experiment::parse_call_point(at->point) : std::nullopt;
-    const bool may_damage = provoked.is_in_start && first.rules.size() == 1 && call &&
+    const bool may_damage = !is_message(provoked.step) && first.rules.size() == 1 && call &&
                             call->part == provoked.step.via && call->call != "send";
     std::erase_if(cells, [&](const Cell& cell) {
       std::ptrdiff_t tried = 0;

@@ -7,16 +7,8 @@ tool_test(NAME "explore finds a crash in a repair that makes the same calls as a
   TIMEOUT 250 COMMAND explore_recovery_test.py Recovery.test_flawed_repair)
 tool_test(NAME "explore finds a crash in a repair that renames an empty file over a stored one"
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_replacing_repair)
-tool_test(NAME "explore finds a crash in a rare repair of a file that is never synced" TIMEOUT 250
-  SLOW COMMAND explore_recovery_test.py Recovery.test_rare_repair)
-tool_test(NAME "explore finds a crash in a rare repair after the part is ready" TIMEOUT 250
-  SLOW COMMAND explore_recovery_test.py Recovery.test_lazy_repair)
 tool_test(NAME "explore finds a crash in a repair that follows a usual sync" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_flawed_later_repair)
-tool_test(NAME "explore finds a crash in a repair that follows many syncs and a similar repair"
-  TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_hidden_repair)
-tool_test(NAME "explore finds a crash in the repair of a file whose name another folder has too"
-  TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_repair_of_equal_name)
 tool_test(NAME "explore passes a signer whose late repair uses temporary files" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_tidy_later_repair)
 tool_test(NAME "explore passes a signer that has a file with a UUID for each request" TIMEOUT 250

@@ -159,7 +159,8 @@ TEST_CASE("a call of a restarted process gets a kill of the search, which a pass
   run.file_call(101, "rename", "/data/journal-0017.2");
   const CellPlan plan = run.follow_ups();
   REQUIRE(ids_in(plan) ==
-          Sentences{"db.claim.answer.before/SIGKILL twice/api/api.rename(journal-*.*).before"});
+          Sentences{"db.claim.answer.before/SIGKILL twice/api/api.rename(journal-*.*).before",
+                    "db.claim.answer.before/SIGKILL twice/api/api.rename(journal-*.*).after"});
   add_cells(plan, planned.state);
   CHECK(planned.state.cells.back().tier == Tier::Search);
   CHECK(verdict_of(planned.state) == judge::VerdictKind::Pass);

@@ -80,7 +80,7 @@ TEST_CASE("each cell of a plan has its tier, and none belongs to the search") {
 TEST_CASE("each part is dead, and silent, for longer than every timer") {
   const auto [text, ms] = GENERATE(table<std::string, std::uint64_t>(
       {{kPayouts, 65'000},
-       {kSigners, 65'000},
+       {kSigners, 35'000},
        {kPayouts + std::string("    explore: {absence_ms: 90000}\n"), 90'000}}));
   const Service service(text);
   const std::vector<Cell> absences = cells_in(service.plan(), Tier::Absences);

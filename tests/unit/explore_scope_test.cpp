@@ -119,7 +119,7 @@ TEST_CASE("a retired key of `explore` is refused with its line and its upgrade s
   const auto [key, value, step] = GENERATE(table<std::string, std::string, std::string>(
       {{"copy", "[data]", "remove it: each copy"},
        {"untested_repairs", "[api]", "remove it: a pass"},
-       {"takeover_pause_ms", "30000", "set `absence_ms`"}}));
+       {"takeover_pause_ms", "30000", "Set `absence_ms`"}}));
   const experiment::Experiment file =
       payout_file("    explore: {" + key + ": " + value + "}\n").value();
   CHECK(experiment::explore_scope(file).ok());  // verify still reads stored files

@@ -183,6 +183,10 @@ Status read_restart_calls(const std::string& run_dir, const Observation& observa
   const std::string path = run_dir + "/" + record::kPartsRecord.path;
   if (!files::record_exists(path)) return {};
   std::map<const record::FaultLine*, std::vector<power::NamedCall>> processes;
+  const auto add = [&out](const Step& step, std::size_t rule) {
+    const auto same = std::ranges::find(out, step, &ProvokedStep::step);
+    (same != out.end() ? *same : out.emplace_back(ProvokedStep{step, {}})).rules.insert(rule);
+  };
   return for_each_line(path, [&](record::FieldReader& line) {
     record::PartLine seen{.kind = line.read<record::StateLineHead>().kind};
     if (seen.kind != record::PartLine::kRestartCall) return;
@@ -198,12 +202,14 @@ Status read_restart_calls(const std::string& run_dir, const Observation& observa
     }
     const bool is_ready = seen.at_us > restart->ready_us.value_or(0);
     if (is_ready && is_usual_call(observation, seen.part, call)) return;
-    const Step step = step_of_call(std::string(seen.part), processes[&*restart]);
+    Step step = step_of_call(std::string(seen.part), processes[&*restart]);
     if (step.occurrence == 0 || step.occurrence > kMostPassesOfCall) return;
-    const auto same = std::ranges::find(out, step, &ProvokedStep::step);
-    ProvokedStep& one = same != out.end() ? *same : out.emplace_back(ProvokedStep{step, {}});
-    one.is_in_start = one.is_in_start || !is_ready;
-    one.rules.insert(restart->rule);
+    add(step, restart->rule);
+    if (call.name != "rename") return;
+    // No further call need follow before the part writes what the rename has replaced.
+    step.point.replace(step.point.rfind('.'), std::string::npos, ".after");
+    step.kind = StepKind::AfterCall;
+    add(step, restart->rule);
   });
 }
 

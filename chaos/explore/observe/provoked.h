@@ -20,7 +20,6 @@ struct ProvokedStep {
   // is the commit, `after` that write.
   Step step;
   std::set<std::size_t> rules;  // the indexes of the faults that it followed
-  bool is_in_start = false;     // a restarted part made it before it was ready
 };
 
 struct TapUses {

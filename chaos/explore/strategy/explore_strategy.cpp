@@ -71,9 +71,6 @@ class ExploreStrategy final : public engine::Strategy {
   Status record(const engine::RunResult& run) override;
   Result<int> conclude() override;
 
-  // The system does not work on a copy, and the user has not asked for copies.
-  [[nodiscard]] bool needs_original() const { return needs_original_; }
-
  private:
   [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
   [[nodiscard]] Schedule schedule() const {
@@ -111,7 +108,7 @@ class ExploreStrategy final : public engine::Strategy {
   bool is_prepared_ = copies_ == nullptr;  // the first copy has had its run without faults
   bool has_tried_ = false;                 // in this call
   int errors_in_a_row_ = 0, unreplaced_errors_ = 0;
-  bool approval_used_up_ = false, needs_original_ = false;
+  bool approval_used_up_ = false;
 };
 
 // A verdict.json has only the number of its points, so the earlier runs are judged again.
@@ -272,15 +269,10 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
 
 Status ExploreStrategy::record(const engine::RunResult& run) {
   const Trial trial = under_way_.extract(run.copy).mapped();
-  const bool has_passed = run.end && run.end->verdict.verdict == judge::VerdictKind::Pass;
-  const bool has_failed = run.end && run.end->verdict.verdict == judge::VerdictKind::Fail;
-  needs_original_ = !is_prepared_ && !options_.copies && !has_passed && !has_failed &&
-                    !run.stopped && !run.logged;
-  if (needs_original_) {
-    state_.runs.pop_back();
-    stop("the system does not work on a copy");
-    return {};
-  }
+  if (!is_prepared_ && !run.stopped &&
+      (!run.end || run.end->verdict.verdict == judge::VerdictKind::Inconclusive))
+    std::cerr << "note: a copy reaches only its own parts. If the system needs another server, "
+                 "pass --copies 0\n";
   state_.runs.at(trial.run).took_s = run.took_s;
   state_.used_s = used_before_s_ + spent_s();
   const Status taken = run.end ? take(trial, *run.end) : Status{};
@@ -433,7 +425,6 @@ void ExploreStrategy::print_how_to_continue() const {
 }
 
 Result<int> ExploreStrategy::conclude() {
-  if (needs_original_) return kExitInconclusive;
   if (state_.ending.empty()) state_.ending = "it was stopped";  // between two runs
   if (const Status saved = save(); !saved) return saved.error();
   const std::string strength = stored_strength(folder_.path);
@@ -478,18 +469,12 @@ Result<int> explore_system(const experiment::Experiment& explored,
   runs.runs_dir = folder->path / "runs";
   runs.series_dir = folder->path / "series";
   runs.label = "explore";
-  if (const auto copies = copies_for(explored, copyable, options, *folder); !copies) {
-    return copies.error();
-  } else if (*copies) {
-    agents.reset();  // a run on a copy is a fork, and has agents of its own
-    ExploreStrategy strategy(options, explored, scope, *folder, copies->get());
-    const int code = engine::run_series(strategy, runs, **copies);
-    if (!strategy.needs_original()) return code;
-    std::cerr << "note: the system does not work on a copy, so the trials run in turn, on itself\n";
-  }
-  if (!agents) agents.emplace();
-  ExploreStrategy strategy(options, explored, scope, *folder, nullptr);
-  return engine::run_series(strategy, runs);
+  const auto copies = copies_for(explored, copyable, options, *folder);
+  if (!copies) return copies.error();
+  if (*copies) agents.reset();  // a run on a copy is a fork, and has agents of its own
+  ExploreStrategy strategy(options, explored, scope, *folder, copies->get());
+  return *copies ? engine::run_series(strategy, runs, **copies)
+                 : engine::run_series(strategy, runs);
 }
 
 }  // namespace
