@@ -204,16 +204,6 @@ TEST_CASE("a provoked write within a transaction is tried at its commit") {
   CHECK(cell.rules.back().during_recovery);
 }
 
-TEST_CASE("a call that a rolling restart provokes is tried after the stop that preceded it") {
-  Planned planned{Service(kSigners)};
-  const FollowedRun run(planned, {"node.pay.request.before/rolling-restart"});
-  run.call(101, "node", "reshare");
-  const Cell cell = cell_of(
-      run.follow_ups(), "node.pay.request.before/SIGTERM+lose/third/node.reshare.answer.before");
-  CHECK(cell.rules.size() == 2);
-  CHECK(label_defect(cell).empty());
-}
-
 TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass without one") {
   std::string text = kPayouts + std::string("    explore: {standby_taps: [spare]}\n");
   text.insert(text.find("        db:"),

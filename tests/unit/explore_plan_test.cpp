@@ -73,8 +73,8 @@ TEST_CASE("each cell of a plan has its tier, and none belongs to the search") {
   CHECK(cell_of(plan, kLostClaim).tier == Tier::Messages);
   CHECK(cell_of(plan, "node.pay.answer.before/connection-reset").tier == Tier::Absences);
   CHECK(cells_in(plan, Tier::Search).empty());
-  for (const Cell& cell : plan.cells)
-    CHECK(cell.extends_plan == (cell.result.id == kKillAtPayment));
+  const Sentences extending{"node.pay.request.before/SIGKILL/sender", kKillAtPayment};
+  for (const Cell& cell : plan.cells) CHECK(cell.extends_plan == lists(extending, cell.result.id));
 }
 
 TEST_CASE("each part is dead, and silent, for longer than every timer") {
@@ -373,8 +373,9 @@ TEST_CASE("a workload that provides nothing is explored at its taps, system call
   service.seen.steps.push_back(sync_of("api"));
   const CellPlan plan = service.plan();
   CHECK(std::ranges::none_of(plan.cells, prevents_a_pass));
-  for (const char* id : {kKillAtPayment, "db.claim.request.before/lose",
-                         "api.fsync.before/SIGKILL/sender", "(any time)/SIGSTOP/store"})
+  for (const char* id :
+       {kKillAtPayment, "db.claim.request.before/lose", "api.fsync.before/SIGKILL/sender",
+        "node.pay.answer.before/SIGSTOP/store/65000ms"})
     CHECK_FALSE(cell_of(plan, id).sentence.empty());
   // The scope allows the faults of the chain, but they are in no table now.
   for (const Cell& cell : plan.cells) {

@@ -32,7 +32,7 @@ TEST_CASE("runs that overlap share only the closing cells, and have at most one 
   CHECK(given.size() == runs.state.cells.size());
 }
 
-TEST_CASE("the cell that extends the plan runs first and alone, and then long and quick ones") {
+TEST_CASE("the cells that extend the plan run first and alone, and then long and quick ones") {
   MadeUpRuns runs;
   const auto start_next = [&runs] {
     const CellList cells = runs.schedule().next_cells(600);
@@ -42,6 +42,7 @@ TEST_CASE("the cell that extends the plan runs first and alone, and then long an
   const CellList first = start_next();
   CHECK(first.size() == 1 + closing_cells(runs.state).size());
   CHECK(runs.state.cells[first.front()].result.id == kKillAtPayment);
+  CHECK(runs.state.cells[start_next().front()].extends_plan);  // the kill before the payment
   const auto is_absence = [&](std::size_t i) { return runs.state.cells[i].tier == Tier::Absences; };
   CHECK(std::ranges::none_of(start_next(), is_absence));
   CHECK(std::ranges::any_of(start_next(), is_absence));
