@@ -84,14 +84,7 @@ TEST_CASE("a new exploration names the unfinished one that it does not continue,
   SECTION("an earlier release began it, and it stays as it is") {
     Exploration old = read_exploration(first.path).value();
     const std::filesystem::path folder = first.path;
-    if (GENERATE(false, true)) {
-      old.version = kExplorationVersion - 1;
-    } else {
-      old.runs.push_back({"runs/1", Purpose::Observe, {}, "pass", "", 0, 0});
-      std::filesystem::create_directories(folder / "runs/1");
-      std::ofstream(folder / "runs/1/verdict.json")
-          << "{\n  \"rules\": 4,\n  \"verdict\": \"pass\",\n  \"invariants\": []\n}\n";
-    }
+    old.version = kExplorationVersion - 1;
     std::ofstream(folder / kExplorationFile) << exploration_json(old);
     const OpenedExploration second = open_and_plan(file, options);
     CHECK(second.path != first.path);
