@@ -392,7 +392,7 @@ class Planner {
       syncs_in_operation = syncs_in_operation || !place.background;
       if (chosen == nullptr || (place.background && !chosen->background)) chosen = &place;
     }
-    if (chosen == nullptr) return;
+    if (chosen == nullptr || std::ranges::count(promises(places), chosen) > 0) return;
     Situation at = part_at(*chosen, part);
     at.aim.other_instance = false;
     offer(syncs_in_operation ? Site::Sync : Site::TimedSync, at);

@@ -46,8 +46,8 @@ std::vector<std::string> restarted_by(const WorkloadCells& workload, const Obser
   return rule.among;
 }
 
-// A restart must wait for the end of the hold of an earlier cell, unless that has restarted the same
-// parts. So the restarts come first, part by part. A late retry repeats the operations of all
+// A restart must wait for the end of the hold of an earlier cell, unless that has restarted the
+// same parts. So the restarts come first, part by part. A late retry repeats the operations of all
 // earlier cells, so it comes last.
 void arrange(const WorkloadCells& workload, const Exploration& exploration, CellList& batch) {
   enum class Stage : std::uint8_t { Disk, Restart, Other, LateRetry };
@@ -147,7 +147,9 @@ bool Schedule::wants_long_cells() const {
 // cell that has missed its point comes early in a run, when the copy is still as it was observed.
 CellList Schedule::ranked() const {
   const std::vector<Cell>& cells = exploration_.cells;
-  const auto kind = [&cells](std::size_t i) { return cells[i].result.fault + cells[i].result.victims; };
+  const auto kind = [&cells](std::size_t i) {
+    return cells[i].result.fault + cells[i].result.victims;
+  };
   CellList all(cells.size());
   std::set<std::string> failing;
   std::vector<std::uint64_t> ties;
@@ -176,7 +178,8 @@ CellList Schedule::next_cells(double most_s) const {
   const std::vector<Cell>& cells = exploration_.cells;
   const CellList closing = closing_cells(exploration_);
   const auto is_hopeless = [&cells](std::size_t i) {
-    return !cells[i].is_open() && !cells[i].has_held();
+    return !cells[i].is_open() && !cells[i].has_held() &&
+           cells[i].result.status != record::CellStatus::Suspected;
   };
   const CellList order = ranked();
   // Without its closing cells, no run could hold a cell.

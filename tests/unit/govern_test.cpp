@@ -548,8 +548,8 @@ TEST_CASE("an approved exploration of a signer does not cover real messages that
 TEST_CASE("an approved exploration of a signer binds probes, recoveries and the blast radius") {
   const Exploration plan(signer_file());
   CHECK(plan.allows(plan.run(at_turn({{"probe", "member-rejoins"}}))));
-  CHECK(plan.allows(plan.run(pause("a", 65'000))));
-  check_refused(plan.folder, plan.run(pause("a", 65'001)), "for at most 65000 ms");
+  CHECK(plan.allows(plan.run(pause("a", 35'000))));
+  check_refused(plan.folder, plan.run(pause("a", 35'001)), "for at most 35000 ms");
   const json threshold = at_turn({{"probe", "threshold-enforced"}});
   check_refused(plan.folder, plan.run(threshold), "does not allow the fault threshold-enforced");
   CHECK(plan.facts.at("blast_radius").at("the quorum's members") == 1);

@@ -186,7 +186,13 @@ std::optional<Trial> ExploreStrategy::choose(double approved_s) {
   const Schedule times = schedule();
   const double fits_s = std::min(budget_s_ - spent_s(), approved_s) - times.overhead_s();
   CellList cells = times.next_cells(fits_s);
-  if (cells.empty()) return end("every cell was tried");
+  if (cells.empty()) {
+    const auto waits = [](const Cell& cell) {
+      return cell.is_open() && cell.tier != Tier::Closing;
+    };
+    return end(std::ranges::any_of(state_.cells, waits) ? "no run can get past a closing cell"
+                                                        : "every cell was tried");
+  }
   const double first_s = times.cell_s(state_.cells[cells.front()]);
   const double load_s = std::max(std::min(fits_s, kSpareLoad * times.load_s()), first_s) + kLeadS;
   const bool is_one = cells.size() == closing_cells(state_).size() + 1;
