@@ -6,7 +6,7 @@
 namespace roulette::chaos::explore {
 namespace {
 
-// The judge excuses no outage for a replicated part outside the quorum, even if it has one instance.
+// The judge excuses no outage for a replicated part outside the quorum, even with one instance.
 std::uint32_t bearable_ms(const PlanContext& context, const std::vector<std::string>& parts,
                           std::uint32_t wanted_ms) {
   const std::optional<Quorum>& quorum = context.workload.quorum;

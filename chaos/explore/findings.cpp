@@ -62,7 +62,8 @@ std::optional<CellIds> next_cells_of(const Exploration& exploration,
   for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
     const RunEntry& run = exploration.runs[i];
     if (!is_repetition(run.purpose)) continue;
-    ++started[run.folder == finding.repeated_run && !run.folder.empty() ? finding.cells : run.cells];
+    ++started[run.folder == finding.repeated_run && !run.folder.empty() ? finding.cells
+                                                                        : run.cells];
     if (is_under_way(exploration, i)) ++under_way[run.cells];
   }
   for (const std::vector<CellIds>& round : rounds_of(finding)) {
