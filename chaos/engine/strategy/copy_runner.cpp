@@ -1,5 +1,5 @@
 // See copy_runner.h. A run reports an empty line for each phase, and then its result as JSON.
-// The keeper of a stack's copy reports its name in a line, and at its end a result without a run.
+// The supervisor of a stack's copy reports its name in a line, and at last a result without a run.
 #include "chaos/engine/strategy/copy_runner.h"
 
 #include <algorithm>
@@ -30,7 +30,7 @@ namespace fs = std::filesystem;
 constexpr char kCopiesHome[] = "copies", kCopySeries[] = "series";
 // A run's output moves from that folder to the run's own, if the run gets a verdict.
 constexpr char kOutputFolder[] = "output", kRunOutput[] = "output.log";
-constexpr int kCopyLookMs = 50, kKeeperLookMs = 500;
+constexpr int kCopyLookMs = 50, kSupervisorLookMs = 500;
 constexpr double kMeasureEveryS = 0.5;
 constexpr int kSecondSignalExit = 143;  // as in runtime::TerminationSignals
 
@@ -120,7 +120,7 @@ void keep_stack_copy(experiment::Stack& stack) {
   handle_copies_signals(note_copies_signal);
   const auto hold = [](const std::string& name) {
     ContainedProcess::report(name + "\n");
-    while (g_copies_signalled == 0) ::poll(nullptr, 0, kKeeperLookMs);
+    while (g_copies_signalled == 0) ::poll(nullptr, 0, kSupervisorLookMs);
   };
   Cleanup cleanup;
   const Status held = stack.with_copy(hold, cleanup);
@@ -129,8 +129,8 @@ void keep_stack_copy(experiment::Stack& stack) {
 }
 
 // Empty until the copy runs.
-std::string reported_name(const ContainedProcess& keeper) {
-  const std::string& reports = keeper.reports();
+std::string reported_name(const ContainedProcess& supervisor) {
+  const std::string& reports = supervisor.reports();
   const std::size_t end = reports.find_first_of("{\n");
   return end != std::string::npos && reports[end] == '\n' ? reports.substr(0, end) : "";
 }
@@ -152,14 +152,14 @@ struct CopyRun {
 struct CopyRunner::Copy {
   std::uint32_t number = 0;
   // Of a stack: the process that starts and removes the copy, or that stops the first copy.
-  std::unique_ptr<ContainedProcess> keeper = {};
+  std::unique_ptr<ContainedProcess> supervisor = {};
   std::optional<CopyRun> run = {};
   bool is_made = false, has_had_faults = false, is_retired = false;
 
   [[nodiscard]] bool is_free() const { return !run && !is_retired; }
   [[nodiscard]] bool has_result() const { return run && run->has_ended(); }
   [[nodiscard]] bool is_gone() const {
-    return is_retired && !run && (!keeper || keeper->has_ended());
+    return is_retired && !run && (!supervisor || supervisor->has_ended());
   }
 };
 
@@ -201,7 +201,7 @@ CopyRunner::~CopyRunner() {
   for (Copy& copy : copies_) {
     copy.run.reset();
     copy.is_retired = true;
-    if (copy.keeper && copy.number != plan_.first_number) copy.keeper->terminate();
+    if (copy.supervisor && copy.number != plan_.first_number) copy.supervisor->terminate();
   }
   while (!copies_.empty()) look();
   remove_files(plan_.folder / kCopiesHome);
@@ -283,10 +283,10 @@ Status CopyRunner::make(Copy& copy) {
   if (!plan_.stack)
     return base_ ? copy_tree(home_of(*base_), home_of(copy.number))
                  : make_original_view(copy.number);
-  auto keeper = ContainedProcess::start(
+  auto supervisor = ContainedProcess::start(
       std::nullopt, [this](const Status& /*contained*/) { keep_stack_copy(*plan_.stack); });
-  if (!keeper) return keeper.error();
-  copy.keeper = std::move(keeper).value();
+  if (!supervisor) return supervisor.error();
+  copy.supervisor = std::move(supervisor).value();
   return {};
 }
 
@@ -313,7 +313,7 @@ void CopyRunner::start_run(Copy& copy) {
   }
   if (run.error) return;
   auto process = ContainedProcess::start(view, [&](const Status& contained) {
-    if (copy.keeper) plan_.stack->use_copy(reported_name(*copy.keeper));
+    if (copy.supervisor) plan_.stack->use_copy(reported_name(*copy.supervisor));
     report_result(contained ? run_once(run.planned.experiment, run.options)
                             : RunResult{contained.error()});
   });
@@ -324,10 +324,10 @@ void CopyRunner::start_run(Copy& copy) {
 }
 
 void CopyRunner::look_at(Copy& copy) {
-  if (copy.keeper && !copy.keeper->has_ended()) {
-    take_output(copy, copy.keeper->look());
-    if (copy.keeper->has_ended()) {
-      const RunResult end = reported_result(copy.keeper->reports());
+  if (copy.supervisor && !copy.supervisor->has_ended()) {
+    take_output(copy, copy.supervisor->look());
+    if (copy.supervisor->has_ended()) {
+      const RunResult end = reported_result(copy.supervisor->reports());
       note_cleanup(end.cleanup);
       if (copy.run && !copy.run->process) copy.run->error = end.end.error();
       copy.is_retired = true;
@@ -342,7 +342,7 @@ void CopyRunner::look_at(Copy& copy) {
     take_output(copy, run.process->look());
   } else if (must_end) {
     run.error = Error{ErrorKind::Preflight, "interrupted before its copy had started"};
-  } else if (!copy.keeper || !reported_name(*copy.keeper).empty()) {
+  } else if (!copy.supervisor || !reported_name(*copy.supervisor).empty()) {
     start_run(copy);
   }
 }
@@ -402,14 +402,14 @@ void CopyRunner::retire(Copy& copy) {
   // An overlay makes it unreadable. What cannot be removed is reported with the rest of the folder.
   static_cast<void>(remove_tree(home_of(copy.number) / kViewScratch));
   if (!is_base) remove_files(home_of(copy.number));
-  if (copy.keeper) return copy.keeper->terminate();
+  if (copy.supervisor) return copy.supervisor->terminate();
   if (!plan_.stack || copy.number != plan_.first_number) return;
   auto stopping = ContainedProcess::start(std::nullopt, [this](const Status& /*contained*/) {
     const Status stopped = plan_.stack->stop_first_copy();
     if (!stopped) std::cerr << "warning: " << stopped.error().message << std::endl;
     report_result({Error{ErrorKind::Preflight, "the copy was stopped"}});
   });
-  if (stopping) copy.keeper = std::move(stopping).value();
+  if (stopping) copy.supervisor = std::move(stopping).value();
 }
 
 void CopyRunner::remove_files(const fs::path& folder) const {
