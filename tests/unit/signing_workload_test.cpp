@@ -284,6 +284,7 @@ TEST_CASE("a second URL that signs under another key ends the run before any loa
 TEST_CASE("a response counts as signed by its signature, not by its status") {
   runtime::EventLoop loop;
   SigningRun run(loop, {});
+  REQUIRE(run.first_error().empty());  // until then, no unverified signature is kept
   const auto answer_to = [&run](const std::function<Reply(const Hash32&)>& sign) {
     run.service->sign = sign;
     std::optional<Answer> answer;

@@ -196,38 +196,41 @@ TEST_CASE("a stall does not excuse an order while later ones are paid for a seco
   story.pay_each(1, 1);
   const Order order = story.ask(2'000);
   story.stall(2'000, 100'000);
-  Wrongs expected;
+  const auto expect = [&story](const Wrongs& expected) {
+    const Judgement judged = story.judged();
+    CHECK(wrongs_in(judged) == expected);
+    if (expected.empty()) CHECK(judge::is_stall_doubt(judged.doubts.at(0)));
+  };
   SECTION("lost") {
     story.pay_each(6, 10);
-    expected = {"lost"};
+    expect({"lost"});
   }
   SECTION("late") {
     story.pay_each(6, 10);
     story.pay(order, 12'000);
-    expected = {"paid-late"};
+    expect({"paid-late"});
   }
   SECTION("a late lease, with few payments after the deadline") {
     story.pay_each(2, 9);
     story.pay(order, 9'500);
+    expect({});
   }
   SECTION("a burst") {
     for (int i = 0; i < 20; ++i) story.pay(story.ask(6'000 + 50 * i), 6'040 + 50 * i);
+    expect({});
   }
   SECTION("a backlog") {
     for (int second = 6; second < 20; ++second) story.pay(story.ask(second * 1000), 21'000);
+    expect({});
   }
   SECTION("disowned") {
     story.payments.node->forgotten = {order.id};
     const Order later = story.ask(3'000);
     story.pay(later, 3'200);
-    if (GENERATE(false, true)) {
-      story.tell(later, PaymentStatus::Paid, 4'000);
-      expected = {"lost"};
-    }
+    const bool knows_later = GENERATE(false, true);
+    if (knows_later) story.tell(later, PaymentStatus::Paid, 4'000);
+    expect(knows_later ? Wrongs{"lost"} : Wrongs{});
   }
-  const Judgement judged = story.judged();
-  CHECK(wrongs_in(judged) == expected);
-  if (expected.empty()) CHECK(judge::is_stall_doubt(judged.doubts.at(0)));
 }
 
 TEST_CASE("a stall puts a missed deadline in doubt, and never a second payment") {
