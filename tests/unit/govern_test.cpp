@@ -625,8 +625,9 @@ TEST_CASE("approvers see the bounds of an exploration, and sign no others") {
   check_refused(plan.folder, plan.run(json::object()), "has 0 of 2 approvals");
   CHECK_THAT(plan_sentence(plan.facts),
              Catch::StartsWith("Explore payout.yaml for 1 minute in all, in any number of runs, "
-                               "and inject faults into payout (b by a). Allowed faults: SIGKILL") &&
-                 Catch::Contains("for at most 4 s at a time; hold-blocks, late-retry for at most "
+                               "and inject faults into payout (b by a). Allowed faults: confirm") &&
+                 Catch::Contains("for at most 4 s at a time; SIGKILL, SIGSTOP") &&
+                 Catch::Contains("for at most 5 s at a time; hold-blocks, late-retry for at most "
                                  "600 s at a time. The heaviest load: 8 clients") &&
                  Catch::Contains("down at once: 1 of payout."));
   CHECK(engine::checked_plan(plan.folder.path, plan.facts).ok());
