@@ -3,8 +3,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
+#include <cstdlib>
 #include <fstream>
+#include <sstream>
 #include <string>
 
 #include <sched.h>
@@ -52,10 +53,11 @@ MachineUse machine_use() {
   // A tickless kernel measures the idle time, and only samples the other times.
   double idle_ticks = 0;
   for (const std::string& line : proc_lines("/proc/stat")) {
+    if (!line.starts_with("cpu") || line.starts_with("cpu ")) continue;
+    std::istringstream fields(line.substr(3));
     std::size_t number = 0;
-    double idle = 0, waiting = 0;
-    if (!line.starts_with("cpu ") &&
-        std::sscanf(line.c_str(), "cpu%zu %*f %*f %*f %lf %lf", &number, &idle, &waiting) == 3 &&
+    double user = 0, nice = 0, system = 0, idle = 0, waiting = 0;
+    if (fields >> number >> user >> nice >> system >> idle >> waiting &&
         CPU_ISSET(number, &allowed))
       idle_ticks += idle + waiting;
   }

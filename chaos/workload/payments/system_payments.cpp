@@ -12,6 +12,7 @@
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/text/masks.h"
 #include "chaos/base/text/quoted_output.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/record/system_files.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/payments/answer_hold.h"

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/base/text/words.h"
 #include "chaos/workload/signing/messages/driver_message.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "common/base/strings.h"
