@@ -213,7 +213,9 @@ TEST_CASE("a stall does not excuse an order while later ones are paid for a seco
   SECTION("a late lease, with few payments after the deadline") {
     story.pay_each(2, 9);
     story.pay(order, 9'500);
-    expect({});
+    CHECK(story.judged().findings.empty());
+    CHECK(std::ranges::count(story.judged().states, OrderState::MaybeLate) == 1);
+    CHECK(service_claim(story, "paid-in-time").state() == ClaimState::Open);
   }
   SECTION("a burst") {
     for (int i = 0; i < 20; ++i) story.pay(story.ask(6'000 + 50 * i), 6'040 + 50 * i);
