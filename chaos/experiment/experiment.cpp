@@ -104,6 +104,7 @@ void read_extension(const json& object, const SubjectKind& subject, Experiment& 
     read_key(*found, "wait_ms", out.sequence.emplace().wait_ms);
     read_key(*found, "optional", out.sequence->optional);
     read_key(*found, "survey", out.sequence->survey);
+    read_key(*found, "closing", out.sequence->closing);
   }
   if (const auto found = object.find("faults"); found != object.end()) {
     for (const json& fault : *found) out.faults.push_back(read_fault(fault));

@@ -114,6 +114,8 @@ struct SequencePlan {
   // The cells are tried without most of the waits that keep one from hiding another, so the run
   // cannot pass.
   bool survey = false;
+  // So many rules at the end of `faults` get their turn even after `duration_s`.
+  std::size_t closing = 0;
 };
 
 struct StopRule {

@@ -101,8 +101,9 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   }
   out.pause_ms = object.value("pause_ms", terms.pause_ms);
   const std::uint32_t timer_ms = terms.most_down_ms > 0 ? terms.most_down_ms : kUnknownTimerMs;
-  const std::uint32_t usual_ms = std::min(
-      std::max({kLibraryTimerMs, timer_ms, out.pause_ms}) + kBeyondTimerMs, kLongestWaitMs);
+  const std::uint32_t usual_ms =
+      std::min(std::max({kLibraryTimerMs, timer_ms, terms.pause_ms, out.pause_ms}) + kBeyondTimerMs,
+               kLongestWaitMs);
   out.absence_ms = object.value("absence_ms", usual_ms);
   out.has_short_absences = out.absence_ms < usual_ms;
   return unpausable_part_defect(out, system);

@@ -22,7 +22,7 @@ struct ExploreScope {
   std::vector<std::string> kinds;                // names of explore_kinds()
   std::vector<std::string> skipped;              // kinds that the file leaves out
   std::uint32_t pause_ms = 0;                    // of a fault that must outlast a lease
-  std::uint32_t absence_ms = 0;                  // of one that must outlast every timer
+  std::uint32_t absence_ms = 0;                  // of one that must outlast the file's timers
   std::vector<std::string> requested = {};       // kinds under `also`
   std::vector<std::string> unrequested = {};     // kinds that only `also` would add
   std::vector<std::string> spared_parts = {};    // that may not be hit

@@ -4,7 +4,6 @@
 #include <variant>
 
 #include "chaos/experiment/system_faults.h"
-#include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
@@ -31,10 +30,7 @@ std::string fault_sentence(const Experiment& experiment, const FaultInstance& in
 }
 
 std::size_t closing_rules(const Experiment& experiment) {
-  json document;
-  if (!parse_yaml(experiment.text, experiment.path, document)) return 0;
-  const json::json_pointer key("/extensions/0/sequence/closing");
-  return document.contains(key) ? document.at(key).get<std::size_t>() : 0;
+  return experiment.sequence ? experiment.sequence->closing : 0;
 }
 
 std::string sequence_sentence(const Experiment& experiment) {

@@ -13,7 +13,7 @@ namespace roulette::chaos::experiment {
                                          const FaultInstance& instance);
 // How the faults of a file with `sequence` are tried; empty for any other file.
 [[nodiscard]] std::string sequence_sentence(const Experiment& experiment);
-// `sequence.closing`: how many rules at the end of `faults` get their turn even after `duration_s`.
+// SequencePlan::closing; 0 for a file without `sequence`.
 [[nodiscard]] std::size_t closing_rules(const Experiment& experiment);
 
 }  // namespace roulette::chaos::experiment

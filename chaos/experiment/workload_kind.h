@@ -83,8 +83,7 @@ struct ExploreTerms {
   // Objectives that many faults in a row would miss, as JSON pointers from `system`. The runs of an
   // exploration do not have them.
   std::vector<std::string> dropped_keys;
-  std::vector<std::string> copied_folders;  // besides those of `explore.copy`
-  bool spares_witness = false;              // unless `explore.parts` names it
+  bool spares_witness = false;  // unless `explore.parts` names it
 };
 
 // The workload's part of `system`. Each workload derives its own plan, and gets it back with

@@ -81,8 +81,8 @@ bool has_stalled(const judge::Verdict& verdict) {
 
 std::optional<judge::Finding> lasting_doubt(const WorkloadCells& workload,
                                             const judge::Verdict& verdict) {
-  if (has_stalled(verdict)) return std::nullopt;
   const std::vector<judge::Finding> doubts = all_doubts(verdict);
+  if (std::ranges::any_of(doubts, judge::shows_long_stall)) return std::nullopt;
   const judge::Finding* doubt =
       first_lasting(workload, doubts, interruption_of(verdict).has_value());
   return doubt == nullptr ? std::nullopt : std::optional(*doubt);

@@ -19,8 +19,8 @@ namespace roulette::chaos::explore {
 [[nodiscard]] bool has_stalled(const judge::Verdict& verdict);
 
 // The first doubt that another run cannot take away, such as an unpaid order. In a run that was
-// stopped, the doubts that the stop itself can cause do not count. A stall can cause any doubt, so
-// a run that met one has none: its cells are tried again.
+// stopped, the doubts that the stop itself can cause do not count. A long stall can cause any
+// doubt, so a run that met one has none: its cells are tried again.
 [[nodiscard]] std::optional<judge::Finding> lasting_doubt(const WorkloadCells& workload,
                                                           const judge::Verdict& verdict);
 

@@ -57,7 +57,7 @@ enum class Site : std::uint8_t {
   SlowCall,     // an operation's request, or the answer to an irreversible one
   Round,        // a member of the quorum, at each message that it sends or gets
   // ---- for each part
-  Absence,       // any part, at its most dangerous step, for longer than every timer
+  Absence,       // any part, at its most dangerous step, for longer than the file's timers
   Dependency,    // a part that is not under test, at any time
   AnyTime,       // any other part, at any time
   Bystander,     // a part that is at neither end of the last effect, at that effect
@@ -95,7 +95,7 @@ struct Situation {
   std::uint32_t length_ms = 0;            // how long the victim should be down, or cut off
   std::vector<std::string> cut_off = {};  // the parts that have to connect again, where known
   const Cell* first = nullptr;            // at Site::Recovery, and at a provoked call
-  bool is_absence = false;                // `length_ms` outlasts every timer
+  bool is_absence = false;                // `length_ms` outlasts the file's timers
 };
 
 struct PlanContext {

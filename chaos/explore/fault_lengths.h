@@ -16,7 +16,7 @@ inline constexpr std::uint32_t kQuickRestartMs = 100;
 // Of a kill that may hit any of these parts. A spare member stays away until a failover is overdue.
 [[nodiscard]] std::uint32_t down_ms(const PlanContext& context,
                                     const std::vector<std::string>& parts);
-// Beyond every timer of the system, as far as it can do without these parts for so long.
+// Beyond the file's timers, as far as the system can do without these parts for so long.
 [[nodiscard]] std::uint32_t absence_ms(const PlanContext& context,
                                        const std::vector<std::string>& parts);
 // Of a pause of a step's sender. Up to the effect it is an absence, if the work can be taken over:

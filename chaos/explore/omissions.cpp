@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/explore/fault_lengths.h"
 #include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
@@ -77,12 +78,14 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   const Observation& observation = context.observation;
   note_blindness(context, places, plan);
   Names spared;
-  Names without_data, remote, containers, restarted;
+  Names without_data, remote, containers, restarted, needed;
   std::map<std::string, Names> without_signals;  // by what is missing
   for (const ExploredPart& part : context.topology.parts) {
     if (part.in_scope && part.signal_obstacle)
       without_signals[part.signal_obstacle->missing].push_back(part.name);
     if (part.takes_signals() && !part.can_stay_down) restarted.push_back(part.name);
+    if (part.takes_signals() && absence_ms(context, {part.name}) < context.scope.absence_ms)
+      needed.push_back(part.name);
     if (!part.in_scope)
       spared.push_back(part.name);
     else if (part.is_container)
@@ -109,6 +112,7 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   note("faults at the taps ", unused_member_taps(context.topology, observation),
        ": the quorum did not use them in the observing run");
   note("long deaths of ", restarted, ": a supervisor restarts them, so they are only paused");
+  note("absences of ", needed, " beyond `outage_ms`: no other instance could take over");
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   note("faults of the kinds ", context.scope.unrequested, ": not listed under `explore.also`");
   std::ranges::copy(spared_sentences(observation), std::back_inserter(plan.not_planned));

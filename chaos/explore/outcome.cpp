@@ -138,9 +138,11 @@ RunOutcome outcome_of(const WorkloadCells& workload, const Exploration& explorat
   for (const judge::FaultRecord& fault : run.records->faults) {
     if (fault.rule < rules) take_fault(fault, out.cells[owner_of(out, fault.rule)]);
   }
+  // The wait before the closing cells is part of every run, and not of its last cell.
   CellOutcome* previous = nullptr;
-  for (CellOutcome& cell : out.cells) {
-    if (!cell.due_us) continue;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    CellOutcome& cell = out.cells[i];
+    if (!cell.due_us || exploration.cells[cells[i]].tier == Tier::Closing) continue;
     if (previous != nullptr)
       previous->took_ms = static_cast<double>(*cell.due_us - previous->due_us.value_or(0)) / 1000;
     previous = &cell;

@@ -2,7 +2,7 @@
 #include "chaos/explore/results.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "chaos/fault/fault_kind.h"
 
@@ -24,8 +24,9 @@ bool ends_in_recovery(const CellRules& rules) {
 // is not a step that a pass can require, and its cell joins the search.
 void use_attempt(Cell& cell, CellStatus status, const std::string& reason, const RunEntry& run,
                  const CellOutcome& seen) {
-  decide(cell, status, reason, run.folder, seen);
-  const bool missed_second_fault = status == CellStatus::Unreachable &&
+  if (status == CellStatus::Unproven || cell.result.status != CellStatus::Unproven)
+    decide(cell, status, reason, run.folder, seen);
+  const bool missed_second_fault = cell.result.status == CellStatus::Unreachable &&
                                    !seen.victim_names.empty() && ends_in_recovery(cell.rules);
   if (++cell.attempts == kMostAttempts && missed_second_fault) cell.tier = Tier::Search;
 }
@@ -50,16 +51,22 @@ void note_times(const Exploration& exploration, const CellList& cells, const Run
 }  // namespace
 
 void add_cells(const CellPlan& plan, Exploration& exploration) {
-  std::set<std::string> known;
-  for (const Cell& cell : exploration.cells) known.insert(cell.result.id);
+  std::map<std::string, std::size_t> known;
+  for (const Cell& cell : exploration.cells) known.emplace(cell.result.id, known.size());
   const Cell overflow =
       gap_cell("further cells", "the plan is too large. Narrow it with `explore`");
   for (const Cell& planned : plan.cells) {
     const bool fits =
         exploration.cells.size() < (planned.rules.empty() ? kMostCells - 1 : kMostPlannedCells);
-    if (known.contains(planned.result.id) || (!fits && planned.tier == Tier::Search)) continue;
+    if (const auto same = known.find(planned.result.id); same != known.end()) {
+      // The search may have met a step of a recovery before the plan did.
+      Tier& tier = exploration.cells[same->second].tier;
+      if (tier == Tier::Search) tier = planned.tier;
+      continue;
+    }
+    if (!fits && planned.tier == Tier::Search) continue;
     const Cell& cell = fits ? planned : overflow;
-    if (!known.insert(cell.result.id).second) continue;
+    if (!known.emplace(cell.result.id, exploration.cells.size()).second) continue;
     exploration.cells.push_back(cell);
     record::note_once(exploration.rows, cell.result.point);
   }
@@ -84,6 +91,14 @@ void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& explo
   if (outcome.has_lasting_doubt && !exploration.cells.empty())
     rule_out_pass(run, "it left a doubt that no other run can remove: " + outcome.summary,
                   exploration);
+  // A stall may hide harm that a cell of the search has done, so a pass needs that cell's result.
+  for (std::size_t i = 0; i < cells.size() && outcome.has_stalled && !outcome.is_sound; ++i) {
+    Tier& tier = exploration.cells[cells[i]].tier;
+    const InjectionStatus injection = outcome.cells[i].injection;
+    const bool has_fired =
+        injection == InjectionStatus::Proven || injection == InjectionStatus::NotProven;
+    if (tier == Tier::Search && has_fired) tier = Tier::Messages;
+  }
   if (outcome.interrupted || cells.empty()) return;
   note_times(exploration, cells, outcome, entry);
   bool counts = outcome.is_sound;
@@ -96,8 +111,6 @@ void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& explo
     Cell& cell = exploration.cells[cells[i]];
     const CellOutcome& seen = outcome.cells[i];
     if (!can_decide(outcome, counts, cell) || seen.injection == InjectionStatus::NotTried) continue;
-    // The stall may hide harm that it has done, so a pass needs its result.
-    if (outcome.has_stalled && cell.tier == Tier::Search) cell.tier = Tier::Messages;
     if (seen.injection == InjectionStatus::NotReached)
       use_attempt(cell, CellStatus::Unreachable, seen.reason, entry, seen);
     else if (seen.injection == InjectionStatus::NotProven)

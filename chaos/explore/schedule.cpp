@@ -56,7 +56,7 @@ void arrange(const WorkloadCells& workload, const Exploration& exploration, Cell
   for (const std::size_t i : batch) {
     const Cell& cell = exploration.cells[i];
     const auto parts = restarted_by(workload, exploration.observation, cell);
-    if (cell.changes_disk || (workload.has_hold && !parts.empty()))
+    if (cell.changes_disk || (workload.hold_s > 0 && !parts.empty()))
       places[i] = {cell.changes_disk ? Stage::Disk : Stage::Restart,
                    turns.try_emplace(parts, turns.size()).first->second};
     else
@@ -91,7 +91,8 @@ Schedule::Schedule(const Exploration& exploration, const WorkloadCells& workload
     else if (cell.is_open() && !busy.contains(cell.result.id))
       waiting_.push_back(i);
   }
-  overhead_s_ = runs > 0 ? overheads_s / runs : kStartS + closing_s + workload.watch_s;
+  overhead_s_ =
+      runs > 0 ? overheads_s / runs : kStartS + workload.hold_s + closing_s + workload.watch_s;
 }
 
 double Schedule::cell_s(const Cell& cell) const {
@@ -189,14 +190,21 @@ CellList Schedule::next_cells(double most_s) const {
   double left_s = std::min(most_s, load_s()) - cell_s(first);
   std::size_t rules = first.rules.size();
   bool has_disk_cell = first.changes_disk;
+  const auto restarts_of = [this](const Cell& cell) {
+    return restarted_by(workload_, exploration_.observation, cell);
+  };
+  std::set<std::vector<std::string>> restarts{{}, restarts_of(first)};
   for (const std::size_t i : order) {
     const Cell& cell = cells[i];
+    const bool waits_for_hold = restarts.size() > 1 && !restarts.contains(restarts_of(cell));
+    const double cost_s = cell_s(cell) + (waits_for_hold ? workload_.hold_s : 0);
     // A disk cell needs the start of a run, so it takes one even if the run is full.
-    const bool fits = cell.changes_disk ? !has_disk_cell : cell_s(cell) <= left_s;
+    const bool fits = cell.changes_disk ? !has_disk_cell : cost_s <= left_s;
     if (runs_alone(first) || rules + cell.rules.size() > kMostRulesInRun) break;
     if (i == order.front() || runs_alone(cell) || !fits) continue;
     out.push_back(i);
-    left_s -= cell_s(cell);
+    left_s -= cost_s;
+    restarts.insert(restarts_of(cell));
     rules += cell.rules.size();
     has_disk_cell = has_disk_cell || cell.changes_disk;
   }

@@ -67,7 +67,7 @@ struct WorkloadCells {
   // ---- the runs
   bool declines_by_design = false;  // the observation then sends another operation instead
   double watch_s = 0;               // about how long a run goes on after its last cell
-  bool has_hold = false;  // it keeps operations from completing for some time after each fault
+  double hold_s = 0;  // for how long it keeps operations from completing after each fault
   // The argument by which its findings name an operation of an earlier run. May be empty.
   std::string earlier_operation_argument;
   std::vector<std::string> harmless_doubts;    // codes of its findings: see doubts.h

@@ -8,5 +8,8 @@ namespace roulette::chaos::judge {
 // Whether the doubt exists only because the machine stalled, so that a run on a less busy machine
 // decides it. A doubt that sums up others is one if all of its causes are.
 [[nodiscard]] bool is_stall_doubt(const Finding& doubt);
+// Whether the stall was long enough to explain other doubts too. One that only made a fault or a
+// payment a little late was not.
+[[nodiscard]] bool shows_long_stall(const Finding& doubt);
 
 }  // namespace roulette::chaos::judge

@@ -68,15 +68,13 @@ struct TapMessage {
 };
 
 // A line of kPartsRecord: a system call that was held, a change to a part's data, the first end of
-// a part that no fault has caused, or in an exploration a sync or rename after a restart, or a part
-// whose calls could not be recorded.
+// a part that no fault has caused, or in an exploration a sync or rename after a restart. Only
+// stored runs have kRestartLimit and kNotIntercepted.
 struct PartLine {
   static constexpr std::string_view kCall = "call", kCopied = "copied", kWiped = "wiped",
                                     kRolledBack = "rolled-back", kDied = "died",
                                     kRestartCall = "restart-call", kRestartLimit = "restart-limit",
                                     kNotIntercepted = "not-intercepted";
-  // So many calls of a restarted process on one kind of file have a line each.
-  static constexpr std::uint64_t kListedCalls = 8;
   std::string_view kind = {};  // of the line's head; it decides which fields there are
   std::string_view part = {};  // the only field of kDied and kNotIntercepted
   std::uint64_t fault_id = 0;  // not of kCopied

@@ -157,6 +157,13 @@ TEST_CASE("a run that met a stall is not sound, and leaves no lasting doubt") {
   CHECK_FALSE(outcome.has_lasting_doubt);
 }
 
+TEST_CASE("a fault or a payment that was a little late excuses no other doubt") {
+  const Finding late =
+      GENERATE(Finding("perhaps-paid-late"), Finding("fault-not-proven").because("fault-too-late"));
+  CHECK_FALSE(ThreeKills().with_doubts({late}).has_lasting_doubt);
+  CHECK(ThreeKills().with_doubts({late, "nothing-paid"}).has_lasting_doubt);
+}
+
 TEST_CASE("a stop leaves a lasting doubt unless it is the operator's") {
   const std::string by = GENERATE("signal", "rule");
   CHECK_FALSE(ThreeKills().with_doubts({Finding("no-fault-tested")}).interrupted);

@@ -16,6 +16,12 @@ RunOutcome with_doubt(RunOutcome outcome) {
   return outcome;
 }
 
+Cell second_fault_of(MadeUpRuns& runs) {
+  return runs.service
+      .second_faults(runs.cell(kKillAtPayment), {step_of("node.find", StepKind::Answer)})
+      .cells.at(0);
+}
+
 }  // namespace
 
 TEST_CASE("an exploration passes when every cell has held, and not before") {
@@ -87,10 +93,7 @@ TEST_CASE("a later call tries the cells of a run that was killed, and cannot pas
 
 TEST_CASE("a second fault that no recovery reaches moves to the search") {
   MadeUpRuns runs;
-  const Cell second =
-      runs.service
-          .second_faults(runs.cell(kKillAtPayment), {step_of("node.find", StepKind::Answer)})
-          .cells.at(0);
+  const Cell second = second_fault_of(runs);
   add_cells({{second}, {}}, runs.state);
   for (std::uint32_t i = 0; i < kMostAttempts; ++i) {
     CHECK(runs.cell(second.result.id).tier != Tier::Search);
@@ -102,6 +105,43 @@ TEST_CASE("a second fault that no recovery reaches moves to the search") {
   runs.explore();
   CHECK(runs.with(CellStatus::Unreachable) == Sentences{second.result.id});
   CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("a second fault that once left a doubt stays in the plan, although later runs miss it") {
+  MadeUpRuns runs;
+  const Cell second = second_fault_of(runs);
+  add_cells({{second}, {}}, runs.state);
+  for (std::uint32_t i = 0; i < kMostAttempts; ++i) {
+    const std::size_t run = runs.start_closed({second.result.id});
+    RunOutcome outcome = runs.outcome(run);
+    outcome.cells[0].injection = i == 0 ? InjectionStatus::NotProven : InjectionStatus::NotReached;
+    runs.end(run, outcome);
+  }
+  runs.explore();
+  CHECK(runs.with(CellStatus::Unproven) == Sentences{second.result.id});
+  CHECK(verdict_of(runs.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a cell that the search met first is required once the plan has it") {
+  MadeUpRuns runs;
+  const Cell second = second_fault_of(runs);
+  Cell searched = second;
+  searched.tier = Tier::Search;
+  add_cells({{searched, second, searched}, {}}, runs.state);
+  CHECK(runs.cell(second.result.id).tier == second.tier);
+}
+
+TEST_CASE("a cell of the search is required only if a stall may hide what it has done") {
+  MadeUpRuns runs;
+  runs.cell(kLostClaim).tier = Tier::Search;
+  const std::size_t run = runs.start_closed({kLostClaim});
+  RunOutcome outcome = with_doubt(runs.outcome(run));
+  outcome.has_stalled = true;
+  outcome.interrupted = GENERATE(false, true);
+  const bool has_fired = GENERATE(false, true);
+  if (!has_fired) outcome.cells[0].injection = InjectionStatus::NotReached;
+  runs.end(run, outcome);
+  CHECK((runs.cell(kLostClaim).tier != Tier::Search) == has_fired);
 }
 
 TEST_CASE("a fault in a procedure that is never reached prevents a pass") {

@@ -246,6 +246,18 @@ TEST_CASE("pods get only the faults that they can have, and cannot pass without 
             "(missing)/a crash of its sender"});
 }
 
+TEST_CASE("a shorter pause does not shorten the absences") {
+  const auto absence_ms = [](const std::string& keys) {
+    std::string text = payout_file(keys).value().text;
+    text.insert(text.find("chain: {") + 8, "hold_blocks_s: 120, ");
+    return experiment::explore_scope(experiment::parse_experiment(text, "file.yaml").value())
+        .value()
+        .absence_ms;
+  };
+  CHECK(absence_ms("") == 125'000);
+  CHECK(absence_ms("    explore: {pause_ms: 2000}\n") == 125'000);
+}
+
 TEST_CASE("the approval of an exploration of pods names every kind that its cells use") {
   const experiment::Experiment file =
       payout_file("    explore: {skip: [black-hole], pause_ms: 500}\n", pod_parts(true)).value();

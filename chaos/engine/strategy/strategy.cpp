@@ -48,10 +48,7 @@ bool start_next_run(Strategy& strategy, RunOptions settings, Runner& runner,
   const std::optional<PlannedRun>& planned = *next;
   if (!planned) return false;
   if (!planned->heading.empty()) std::cerr << "\n== " << planned->heading << std::endl;
-  // Other runs may have ended since the one that this run replaces.
-  const auto error = std::find_if_not(series.runs.rbegin(), series.runs.rend(),
-                                      [&](auto& one) { return one.ok() && planned->copy != 0; });
-  if (planned->retry && error != series.runs.rend()) series.runs.erase(std::next(error).base());
+  if (planned->retry && !series.runs.empty()) series.runs.pop_back();
   settings.script = planned->script;
   settings.approved_s = planned->approved_s;
   runner.start(*planned, settings);
@@ -86,7 +83,8 @@ int run_series(Strategy& strategy, const RunOptions& options, Runner& runner) {
                            : series.runs.empty() ? "nothing was run"
                                                  : nullptr;
   for (const Status& one : series.runs)
-    if (!one && !series.stopped) incomplete = "a run ended with an error, shown above";
+    if (!one && !series.stopped && !strategy.judges_errors())
+      incomplete = "a run ended with an error, shown above";
   if (incomplete == nullptr) return kExitPass;
   std::cerr << "inconclusive: " << incomplete << std::endl;
   return kExitInconclusive;

@@ -2,7 +2,7 @@
 // the only loop that carries a series out.
 //
 // Invariant: a series is never a pass if it was stopped, or if one of its runs ended in an error
-// and was not retried, whatever the strategy concludes. Every such error is printed. A strategy
+// that was neither retried nor judged by the strategy. Every such error is printed. A strategy
 // starts no run itself, so governance, signals and the emergency stop apply to all of them alike.
 #pragma once
 
@@ -35,6 +35,8 @@ class Strategy {
   [[nodiscard]] virtual Status record(const RunResult& run) = 0;
   // Reports the combined result and returns its exit code. Also called if the series was stopped.
   [[nodiscard]] virtual Result<int> conclude() = 0;
+  // Whether conclude() itself refuses a pass after any error that could hide a failure.
+  [[nodiscard]] virtual bool judges_errors() const { return false; }
 
  protected:
   ~Strategy() = default;

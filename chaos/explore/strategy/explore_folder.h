@@ -15,8 +15,6 @@
 
 namespace roulette::chaos::explore {
 
-inline constexpr char kCopiesFolder[] = "copies";
-
 struct ExploreFolder {
   std::filesystem::path path;  // absolute
   runtime::FolderLock lock;

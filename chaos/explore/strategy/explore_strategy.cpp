@@ -70,6 +70,7 @@ class ExploreStrategy final : public engine::Strategy {
   Result<std::optional<engine::PlannedRun>> next() override;
   Status record(const engine::RunResult& run) override;
   Result<int> conclude() override;
+  bool judges_errors() const override { return true; }  // see take_error()
 
  private:
   [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
@@ -107,7 +108,7 @@ class ExploreStrategy final : public engine::Strategy {
   std::string why_no_strength_;
   bool is_prepared_ = copies_ == nullptr;  // the first copy has had its run without faults
   bool has_tried_ = false;                 // in this call
-  int errors_in_a_row_ = 0, unreplaced_errors_ = 0;
+  int errors_in_a_row_ = 0;
   bool approval_used_up_ = false;
 };
 
@@ -128,6 +129,8 @@ ExploreStrategy::ExploreStrategy(const ExploreOptions& options,
       why_no_strength_ = run.folder + " cannot be judged again: " + verdict.error().message;
   }
   state_.ending.clear();
+  // No other cell can hold without them.
+  for (const std::size_t i : closing_cells(state_)) state_.cells[i].attempts = 0;
   if (state_.findings.empty() && reopen_tagged_upgrades(*explored_.system, state_))
     std::cerr << "the upgrade is tried again, because its tag may have moved: name the image by "
                  "its digest to avoid that\n";
@@ -251,10 +254,7 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   if (copies_ != nullptr) entry.copy = copies_->take_copy(is_repetition(trial->purpose));
   Result<experiment::Experiment> experiment = trial_experiment(explored_, state_, trial->load_s);
   if (!experiment) return experiment.error();
-  // An error that may hide a failure has left a cell that prevents a pass.
-  engine::PlannedRun planned{std::move(experiment).value(), heading(*trial),
-                             unreplaced_errors_ > 0};
-  if (planned.retry) --unreplaced_errors_;
+  engine::PlannedRun planned{std::move(experiment).value(), heading(*trial)};
   if (trial->purpose == Purpose::Observe)
     planned.script = &observer_.emplace(planned.experiment, workload_, options_);
   planned.copy = entry.copy.value_or(0);
@@ -295,7 +295,6 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
 // there only if the audit log has it.
 void ExploreStrategy::take_error(const Trial& trial, const engine::RunResult& run,
                                  const Error& error) {
-  ++unreplaced_errors_;
   const bool observes = trial.purpose == Purpose::Observe;
   const bool goes_on = ++errors_in_a_row_ < (observes ? kMostErrorsBeforePlan : kMostErrors) &&
                        error.kind != ErrorKind::Usage && !(observes && run.began_load);

@@ -35,9 +35,6 @@ class CallWatch {
   [[nodiscard]] power::CallTraps& traps() { return traps_; }
   // Of a part that is explored.
   [[nodiscard]] std::vector<RestartCall> take_restart_calls() { return restart_calls_.take(); }
-  [[nodiscard]] bool lacks_restart_calls() const {
-    return needs_.explored && !why_unwatched_.empty();
-  }
 
   // A part that is only observed or explored runs without interception where that is not possible.
   // Empty: its calls are intercepted.

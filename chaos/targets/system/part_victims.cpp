@@ -31,7 +31,6 @@ void record_restart_calls(SystemState& system, const std::string& part, CallWatc
     if (call.paths.size() > 1) line.from = call.paths.front();
     system.record(line);
   }
-  if (watch.lacks_restart_calls()) system.record({.kind = PartLine::kNotIntercepted, .part = part});
 }
 
 // A restart breaks the connections of a part's clients, so they come after it.

@@ -130,7 +130,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.untested_without["orphan"] = "lost blocks not tested";
   out.declines_by_design = payout_plan(*system).payment.success_percent.value_or(100) < 100;
   out.watch_s = time_after_cells_s(payout_plan(*system));
-  out.has_hold = payout_plan(*system).chain.hold_blocks_s > 0;
+  out.hold_s = payout_plan(*system).chain.hold_blocks_s;
   out.unfinished_doubts = {"never-answered",
                            "no-order",
                            "nothing-accepted",
