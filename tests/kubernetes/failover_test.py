@@ -83,7 +83,7 @@ class Proxies(ClusterTest):
 
     def test_the_pauses_of_a_single_pod_end_before_the_allowed_outage(self):
         explored = self.explore(1, {"app": "proxy"}, 0)
-        self.assertNotIn("with_spare_instance", explored["observation"])
+        self.assertEqual(explored["observation"]["with_spare_instance"], [])
         self.assertLess(longest_held_pause_ms(explored), OUTAGE_MS)
 
 

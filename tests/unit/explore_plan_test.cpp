@@ -432,8 +432,8 @@ TEST_CASE("errors are planned at effects and commits, where the tap could give t
                                       "node.pay.answer.before/error-answer",
                                       "node.pay.request.before/error-answer",
                                       "node.pay.request.before/reject-broadcast"});
-  CHECK(parse_observation(observation_json(service.seen)).value() == service.seen);
   const Planned planned(service);
+  CHECK(parse_exploration(exploration_json(planned.state), "").value().observation == service.seen);
   CHECK(planned.claims().check_cells() == kNoSentences);
   steps.at(2).irreversible = true;
   CHECK_FALSE(lists(planned_errors(), "node.pay.request.before/reject-broadcast"));

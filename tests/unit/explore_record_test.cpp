@@ -213,7 +213,9 @@ TEST_CASE("explore.json is read back as it was written") {
 }
 
 TEST_CASE("a damaged explore.json is refused with the place of the damage") {
-  const json intact = json::parse(exploration_json(with_a_finding()));
+  Exploration written = with_a_finding();
+  written.observation.steps.emplace_back();
+  const json intact = json::parse(exploration_json(written));
   const auto refusal = [](const std::string& text) {
     const auto read = roulette::chaos::explore::parse_exploration(text, "explore.json");
     return read ? "accepted" : read.error().message;
@@ -246,7 +248,8 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
            {"/runs/1/cells/0", "none", "runs[1].cells[0] is not the id of a cell"},
            {"/findings/0/reproduction", "a; b", "reproduction must be a relative path"},
            {"/findings/0/also_runs", json::array({"runs/z"}), "also_runs is not the folder"},
-           {"/observation/steps", 5, "observation cannot be read"}}) {
+           {"/observation/steps/0/occurrence", -1, "steps[0].occurrence must be a whole number"},
+           {"/observation/steps", 5, "observation.steps must be a list"}}) {
     json damaged = intact;
     damaged[json::json_pointer(damage.pointer)] = damage.value;
     CHECK_THAT(refusal(damaged.dump()), Contains(damage.message));

@@ -24,6 +24,12 @@ namespace {
 using Catch::Matchers::Contains;
 using Lines = std::vector<std::string>;
 
+Observation read_back(const Observation& observation) {
+  Exploration written;
+  written.observation = observation;
+  return parse_exploration(exploration_json(written), "explore.json").value().observation;
+}
+
 constexpr const char* kFile = R"(
 title: Payouts
 description: A test.
@@ -404,7 +410,7 @@ TEST_CASE("reads and the statements of an open transaction are one crash state")
         Lines{"db.select.limits.answer.before", "db.insert.jobs.answer.before",
               "db.commit.answer.before", "node.listunspent.answer.before",
               "node.submit.answer.before"});
-  CHECK(parse_observation(observation_json(*seen)).value() == *seen);
+  CHECK(read_back(*seen) == *seen);
 }
 
 TEST_CASE("a transaction with several writes loses its last one") {
@@ -444,7 +450,7 @@ TEST_CASE("a write to a file separates two crash states, although it is never sy
   Lines expected{"node.submit.request.before", "node.submit.answer.before"};
   if (writes) expected.insert(expected.begin(), "node.listunspent.request.before");
   CHECK(killed_points(seen.value()) == expected);
-  CHECK(parse_observation(observation_json(*seen)).value() == *seen);
+  CHECK(read_back(*seen) == *seen);
 }
 
 TEST_CASE("a part is killed between its write to a file and the file's rename") {
@@ -576,7 +582,7 @@ TEST_CASE("pods have a spare instance unless the run counted only those that one
   run.add("instances", {{"part", "worker"}, {"count", count}});
   const Observation seen = run.observe([&](int) { run.broadcast(); }).value();
   CHECK(seen.with_spare_instance == (has_spare ? Lines{"worker"} : Lines{}));
-  CHECK(parse_observation(observation_json(seen)).value() == seen);
+  CHECK(read_back(seen) == seen);
 }
 
 TEST_CASE("a recording that was cut short, or is malformed, gives no observation") {
@@ -640,10 +646,7 @@ TEST_CASE("an observation is drawn, and survives its JSON form") {
         "    4 ms  |           |<==========|  node.submit.answer IRREVERSIBLE\n"
         "    5 ms  |<----------|           |  api.send(8080) (hand-over)\n");
   CHECK_THAT(view::diagram_svg(seen), Contains(">node.submit.answer IRREVERSIBLE</text>"));
-  json stored = observation_json(seen);
-  CHECK(parse_observation(stored).value() == seen);
-  stored["steps"][0]["occurrence"] = -1;
-  CHECK_FALSE(parse_observation(stored));
+  CHECK(read_back(seen) == seen);
 }
 
 TEST_CASE("names stay text in a diagram, which is never wider than 100 columns") {

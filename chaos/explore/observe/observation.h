@@ -14,7 +14,6 @@
 #include "chaos/experiment/experiment.h"
 #include "chaos/record/message_access.h"
 #include "common/base/result.h"
-#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 
@@ -133,10 +132,6 @@ struct OperationShape {
                                           const std::vector<std::string>& names);
 [[nodiscard]] bool is_spending(const OperationShape& shape, record::Access access,
                                const std::vector<std::string>& names);
-
-[[nodiscard]] json observation_json(const Observation& observation);
-// ErrorKind::Usage, with the key, for anything that observation_json() cannot have returned.
-[[nodiscard]] Result<Observation> parse_observation(const json& object);
 
 // Of a run of an experiment with `observe: true` that ObservingScript drove.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,

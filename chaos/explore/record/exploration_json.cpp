@@ -130,6 +130,48 @@ concept OptionalMember = requires(T member) {
   member.has_value();
 };
 
+void members(MaybeConst<Step> auto& step, auto& member) {
+  member("point", step.point);
+  member("kind", step.kind);
+  member("via", step.via);
+  member("senders", step.senders);
+  member("receivers", step.receivers);
+  member("after", step.after);
+  member("occurrence", step.occurrence);
+  member("irreversible", step.irreversible);
+  member("at_ms", step.at_ms);
+  member("errors", step.errors);
+  member("client", step.client);
+  member("some_operations", step.some_operations);
+  member("access", step.access);
+  member("carries", step.carries);
+  member("follows_write", step.follows_write);
+  member("own", step.own);
+  member("other_senders", step.other_senders);
+  member("hand_over", step.hand_over);
+  member("incidental", step.incidental);
+  member("no_kill", step.spared.kill);
+  member("no_loss", step.spared.loss);
+  member("no_pause", step.spared.pause);
+  member("no_delay", step.spared.delay);
+  member("no_receiver", step.spared.receiver);
+  member("no_change", step.spared.change);
+}
+
+void members(MaybeConst<Observation> auto& observation, auto& member) {
+  member("operations", observation.operations);
+  member("operation_ms", observation.operation_ms);
+  member("accepted_ms", observation.accepted_ms);
+  member("steps", observation.steps);
+  member("background", observation.background);
+  member("longest_gap_ms", observation.longest_gap_ms);
+  member("rare", observation.rare);
+  member("of_status", observation.of_status);
+  member("blind_spots", observation.blind_spots);
+  member("not_intercepted", observation.not_intercepted);
+  member("with_spare_instance", observation.with_spare_instance);
+}
+
 void members(MaybeConst<Cell> auto& cell, auto& member) {
   member("id", cell.result.id);
   member("point", cell.result.point);
@@ -229,6 +271,20 @@ std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
   return out;
 }
 
+std::vector<std::string> stored_names(StepKind /*tag*/) {
+  return {"request", "answer", "before-call", "after-call"};
+}
+
+std::vector<std::string> stored_names(KillSpared /*tag*/) {
+  return {"not-spared", "same-state", "repeated", "same-files", "server", "poll"};
+}
+
+std::vector<std::string> stored_names(record::Access /*tag*/) {
+  std::vector<std::string> out(record::kAccessNames.begin(), record::kAccessNames.end());
+  out.at(static_cast<std::size_t>(record::Access::Unknown)) = "unknown";
+  return out;
+}
+
 // ---- writing ----
 
 template <class T>
@@ -240,8 +296,6 @@ ordered_json stored(const T& value) {
     return value;
   } else if constexpr (std::is_same_v<T, CellRule>) {
     return Json::parse(json_line(rule_json(value)));
-  } else if constexpr (std::is_same_v<T, Observation>) {
-    return Json::parse(json_line(observation_json(value)));
   } else if constexpr (requires { value.size(); }) {
     Json out = Json::array();
     for (const auto& item : value) out.push_back(stored(item));
@@ -329,10 +383,6 @@ void load(const json& from, const std::string& where, bool is_older, T& value) {
       for (const json& rule : from) value.push_back(rule_in(rule));
     }
     require(rules_json(value) == from, where, "must be a list of faults");
-  } else if constexpr (std::is_same_v<T, Observation>) {
-    Result<Observation> read = parse_observation(from);
-    if (!read) throw Defect{where, "cannot be read: " + read.error().message};
-    value = std::move(*read);
   } else if constexpr (requires { value.size(); }) {
     require(from.is_array() && from.size() <= kMostListItems, where,
             "must be a list of at most " + counted(kMostListItems, "item"));
