@@ -40,12 +40,10 @@ std::string sentence_of(const WorkloadCells& workload, const Observation& observ
   const auto may_be_hit = [&](const std::string& part) {
     return is_sender && lists(rule.among, part);
   };
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) {
-      if (trigger_of(step) == *trigger && std::ranges::none_of(step.other_senders, may_be_hit))
-        return out + (is_sender ? "; the observed sender was " : "; the observed receiver was ") +
-               joined(is_sender ? step.senders : step.receivers, " or ");
-    }
+  for (const Step* step : all_steps(observation)) {
+    if (trigger_of(*step) == *trigger && std::ranges::none_of(step->other_senders, may_be_hit))
+      return out + (is_sender ? "; the observed sender was " : "; the observed receiver was ") +
+             joined(is_sender ? step->senders : step->receivers, " or ");
   }
   return out;
 }

@@ -40,9 +40,11 @@ std::string why_idle(const ExploredTap& tap, bool has_procedure) {
 }
 
 bool has_traffic(const Observation& observation, const ExploredTap& tap) {
-  return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
-         std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
-         has_rare_point(observation, tap.name);
+  const auto is_at_tap = [&](const std::string& point) {
+    return point.starts_with(tap.name + ".");
+  };
+  return std::ranges::count(all_steps(observation), tap.name, &Step::via) > 0 ||
+         std::ranges::any_of(observation.rare, is_at_tap);
 }
 
 }  // namespace

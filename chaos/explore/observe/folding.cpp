@@ -43,14 +43,6 @@ bool is_observed_part(const std::string& name, const Observation& observation,
          std::ranges::count(observation.not_intercepted, name) == 0;
 }
 
-std::vector<Step*> all_steps(Observation& observation) {
-  std::vector<Step*> out;
-  for (std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (Step& step : *steps) out.push_back(&step);
-  }
-  return out;
-}
-
 // ---- parts that only answer ----
 
 // The system calls of a database are anonymous. Any other server is killed once before each kind.
@@ -261,12 +253,10 @@ void note_spared(const Observation& observation, const std::string& what, const 
                  IsSpared is_spared, std::vector<std::string>& out) {
   std::size_t count = 0;
   std::set<std::string> names;
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) {
-      if (!is_spared(step)) continue;
-      ++count;
-      names.insert(call_name(step));
-    }
+  for (const Step* step : all_steps(observation)) {
+    if (!is_spared(*step)) continue;
+    ++count;
+    names.insert(call_name(*step));
   }
   if (count == 0) return;
   out.push_back(what + " at " + counted(count, "step") + " of " +
@@ -300,12 +290,10 @@ std::vector<Step> folded_recovery(std::vector<Step> recovery, const Observation&
                                   const OperationShape& shape) {
   PartSet with_files;
   PartSet senders;
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) {
-      if (step.irreversible) senders.insert(step.senders.begin(), step.senders.end());
-      if (!is_message(step) && !step.client && !is_unreadable(step)) with_files.insert(step.via);
-      if (step.follows_write) with_files.insert(step.senders.begin(), step.senders.end());
-    }
+  for (const Step* step : all_steps(observation)) {
+    if (step->irreversible) senders.insert(step->senders.begin(), step->senders.end());
+    if (!is_message(*step) && !step->client && !is_unreadable(*step)) with_files.insert(step->via);
+    if (step->follows_write) with_files.insert(step->senders.begin(), step->senders.end());
   }
   const auto may_write_unseen = [&](const std::string& part) {
     return with_files.contains(part) || !is_observed_part(part, observation, *explored.system);

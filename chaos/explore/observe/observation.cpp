@@ -349,27 +349,19 @@ bool has_point(const std::vector<Step>& steps, const std::string& point) {
 
 std::uint32_t effect_ms(const Observation& observation) {
   std::uint32_t out = observation.accepted_ms;
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) out = std::max(out, step.irreversible ? step.at_ms : 0);
-  }
+  for (const Step* step : all_steps(observation))
+    out = std::max(out, step->irreversible ? step->at_ms : 0);
   return out;
 }
 
 bool only_answers(const Observation& observation, const std::string& part) {
   bool answers = false;
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) {
-      if (!is_message(step) || step.client) continue;
-      if (std::ranges::count(step.senders, part) > 0) return false;
-      answers = answers || std::ranges::count(step.receivers, part) > 0;
-    }
+  for (const Step* step : all_steps(observation)) {
+    if (!is_message(*step) || step->client) continue;
+    if (std::ranges::count(step->senders, part) > 0) return false;
+    answers = answers || std::ranges::count(step->receivers, part) > 0;
   }
   return answers;
-}
-
-bool has_rare_point(const Observation& observation, const std::string& tap) {
-  return std::ranges::any_of(
-      observation.rare, [&](const std::string& point) { return point.starts_with(tap + "."); });
 }
 
 Result<Observation> read_observation(const std::string& run_dir,

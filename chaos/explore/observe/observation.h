@@ -86,6 +86,15 @@ struct Observation {
   bool operator==(const Observation&) const = default;
 };
 
+// Pointers to its steps, and then to those of its background. It may be const.
+template <class AnyObservation>
+[[nodiscard]] auto all_steps(AnyObservation& observation) {
+  std::vector<decltype(observation.steps.data())> out;
+  for (auto& step : observation.steps) out.push_back(&step);
+  for (auto& step : observation.background) out.push_back(&step);
+  return out;
+}
+
 [[nodiscard]] inline bool is_message(const Step& step) {
   return step.kind == StepKind::Request || step.kind == StepKind::Answer;
 }
@@ -101,7 +110,6 @@ struct Observation {
 // "a, b, c, d, e and 2 more"
 [[nodiscard]] std::string first_points(const std::vector<std::string>& points);
 [[nodiscard]] bool has_point(const std::vector<Step>& steps, const std::string& point);
-[[nodiscard]] bool has_rare_point(const Observation& observation, const std::string& tap);
 // The typical time from a request until its operation takes effect.
 [[nodiscard]] std::uint32_t effect_ms(const Observation& observation);
 // Whether the part receives calls and makes none, as a database does.

@@ -48,12 +48,10 @@ class ProvokedReader {
   ProvokedReader(const experiment::SystemPlan& system, const Observation& observation,
                  const OperationShape& shape, const TapUses& taps)
       : system_(system), shape_(shape), own_taps_(taps.own) {
-    for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-      for (const Step& step : *steps) {
-        known_.insert(call_name(step));
-        if (is_message(step) && !step.client)
-          senders_[step.via].insert(step.senders.begin(), step.senders.end());
-      }
+    for (const Step* step : all_steps(observation)) {
+      known_.insert(call_name(*step));
+      if (is_message(*step) && !step->client)
+        senders_[step->via].insert(step->senders.begin(), step->senders.end());
     }
     std::set<std::string> all_senders;
     for (const auto& [tap, parts] : senders_) all_senders.insert(parts.begin(), parts.end());
@@ -151,12 +149,11 @@ class ProvokedReader {
 
 bool is_usual_call(const Observation& observation, std::string_view part,
                    const power::NamedCall& call) {
-  const auto matches = [&](const Step& step) {
-    const auto point = experiment::parse_call_point(step.point);
+  const auto matches = [&](const Step* step) {
+    const auto point = experiment::parse_call_point(step->point);
     return point && point->part == part && point->call == call.name && call.matches(point->filter);
   };
-  return std::ranges::any_of(observation.steps, matches) ||
-         std::ranges::any_of(observation.background, matches);
+  return std::ranges::any_of(all_steps(observation), matches);
 }
 
 // Of the last of a process's calls. A trigger counts each earlier call that matches.
