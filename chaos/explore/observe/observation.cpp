@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/base/stats/quantile.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/observe/irreversible.h"
@@ -82,9 +83,8 @@ void add_step(Timed& steps, std::int64_t at_us, Step step, std::uint32_t last_oc
 void note_unknown_senders(Observation& observation) {
   std::vector<std::string> points;
   for (const Step& step : observation.steps) {
-    if (step.kind == StepKind::Request && step.senders.empty() && !step.client &&
-        std::ranges::count(points, step.point) == 0)
-      points.push_back(step.point);
+    if (step.kind == StepKind::Request && step.senders.empty() && !step.client)
+      record::note_once(points, step.point);
   }
   if (!points.empty())
     observation.blind_spots.push_back("no part was found to send " + first_points(points) +
@@ -107,7 +107,7 @@ class Reader {
       responses.push_back(period.answered_us - period.from_us);
     }
     out_.operation_ms = in_ms(std::ranges::max(responses));
-    out_.accepted_ms = in_ms(median_of(responses));
+    out_.accepted_ms = in_ms(stats::quantile(responses, 0.5));
   }
 
   Observation read() {
@@ -222,7 +222,7 @@ class Reader {
       const Pass& pass = recording_.passes[index];
       delays.push_back(pass.at_us - recording_.passes[anchors[pass.period].front()].at_us);
     }
-    return typical_us(recording_, firsts) + median_of(std::move(delays));
+    return typical_us(recording_, firsts) + stats::quantile(std::move(delays), 0.5);
   }
 
   [[nodiscard]] bool has_partial_anchor(const Selection& selection) const {

@@ -7,6 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "chaos/base/stats/quantile.h"
+
 namespace roulette::chaos::explore {
 namespace {
 
@@ -148,7 +150,7 @@ class Selector {
 
   // The most frequent value, else the median; and how many have it.
   static std::pair<std::uint32_t, std::size_t> usual(const std::vector<std::int64_t>& values) {
-    std::int64_t best = median_of(values);
+    std::int64_t best = stats::quantile(values, 0.5);
     for (const std::int64_t value : values) {
       if (std::ranges::count(values, value) > std::ranges::count(values, best)) best = value;
     }
@@ -204,18 +206,13 @@ class Selector {
 
 }  // namespace
 
-std::int64_t median_of(std::vector<std::int64_t> values) {
-  std::ranges::sort(values);
-  return values.at((values.size() - 1) / 2);
-}
-
 std::int64_t typical_us(const Recording& recording, const Indexes& passes) {
   std::vector<std::int64_t> times;
   for (const std::size_t index : passes) {
     const Pass& pass = recording.passes[index];
     times.push_back(pass.at_us - recording.periods[pass.period].from_us);
   }
-  return median_of(std::move(times));
+  return stats::quantile(std::move(times), 0.5);
 }
 
 std::vector<Selection> select_passes(const Recording& recording, const Traffic& traffic,

@@ -25,9 +25,6 @@ struct Selection {
     const Recording& recording, const std::map<std::string, PointTraffic>& traffic,
     const std::string& point, const std::vector<std::size_t>& operations);
 
-// The middle value, or the lower of the two. `values` is not empty.
-[[nodiscard]] std::int64_t median_of(std::vector<std::int64_t> values);
-
 // The median time from the start of their operations.
 [[nodiscard]] std::int64_t typical_us(const Recording& recording,
                                       const std::vector<std::size_t>& passes);
