@@ -2,15 +2,15 @@
 #include "chaos/explore/observe/observation.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <set>
+#include <span>
+#include <tuple>
 #include <utility>
 
 #include "chaos/base/stats/quantile.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/folding.h"
-#include "chaos/explore/observe/irreversible.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/observe/selection.h"
 #include "chaos/explore/observe/split_points.h"
@@ -292,7 +292,29 @@ class Reader {
   Timed steps_, background_;
 };
 
-void apply_known_calls(Recording& recording, const OperationShape& shape) {
+// The last message of each sender on each way before the client has its response. One of them has
+// the result, and others may have shares of it.
+void mark_last_messages(std::span<Pass> passes, const Period& period) {
+  std::map<std::tuple<std::string, StepKind, std::string, bool>, Pass*> last;
+  for (Pass& pass : passes) {
+    const bool is_message = !pass.is_call() || pass.call == "send";
+    const bool is_request = pass.client && pass.kind == StepKind::Request;
+    if (is_message && !is_request && !pass.point.empty() && !pass.continues &&
+        pass.at_us <= period.answered_us)
+      last[{pass.via, pass.kind, pass.sender, pass.client}] = &pass;
+  }
+  for (const auto& [way, pass] : last) pass->irreversible = true;
+}
+
+// Where the records leave a choice, every candidate is marked. The passes have their names.
+void mark_irreversible(Recording& recording, const OperationShape& shape) {
+  if (shape.mark_irreversible) {
+    shape.mark_irreversible(recording);
+  } else {
+    for (const Period& period : recording.periods) {
+      if (!period.idle) mark_last_messages(recording.passes_of(period), period);
+    }
+  }
   for (Pass& pass : recording.passes) {
     if (pass.is_call() || pass.client) continue;
     pass.spends = is_spending(shape, pass.access, pass.names);
@@ -379,7 +401,6 @@ Result<Observation> read_observation(const std::string& run_dir,
                                            ", which is too few: see its verdict"};
   name_passes(recording->passes, plan.taps);
   mark_irreversible(*recording, shape);
-  apply_known_calls(*recording, shape);
   split_points(*recording);
   Observation observation = Reader(*recording, shape.effect).read();
   fold_steps(observation, plan);
