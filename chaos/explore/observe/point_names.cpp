@@ -32,6 +32,14 @@ std::string tap_point(const Pass& pass, const std::string& name) {
          (pass.kind == StepKind::Answer ? ".answer.before" : ".request.before");
 }
 
+// One for each of its names and aliases.
+std::vector<std::string> tap_points(const Pass& pass) {
+  std::vector<std::string> out;
+  for (const std::string& name : pass.names) out.push_back(tap_point(pass, name));
+  for (const std::string& name : pass.aliases) out.push_back(tap_point(pass, name));
+  return out;
+}
+
 std::string call_point(const Pass& pass, const std::string& filter) {
   return pass.via + "." + pass.call + (filter.empty() ? "" : "(" + filter + ")") + ".before";
 }
@@ -42,7 +50,7 @@ bool is_lasting_word(const std::string& word) {
   return digits <= 1 && tap::is_plain_word(word);
 }
 
-std::string name_pattern(const std::string& name, bool keeps_digits = false) {
+std::string name_pattern(const std::string& name) {
   std::string out;
   const auto add = [&out](const std::string& piece, bool lasts) {
     if (lasts || !out.ends_with('*')) out += lasts ? piece : "*";
@@ -53,11 +61,17 @@ std::string name_pattern(const std::string& name, bool keeps_digits = false) {
       word += c;
       continue;
     }
-    if (!word.empty()) add(word, is_lasting_word(word) || (keeps_digits && word.size() == 1));
+    if (!word.empty()) add(word, is_lasting_word(word));
     word.clear();
     if (c != '/') add({c}, c == '.' || c == '-');
   }
   return out.size() > kMostPatternBytes ? "*" : out;
+}
+
+// "index/*.ldb" for "/data/index/000005.ldb" and the pattern "*.ldb".
+std::string in_folder(const fs::path& path, const std::string& pattern) {
+  const std::string folder = name_pattern(path.parent_path().filename().string());
+  return folder.empty() ? pattern : folder + "/" + pattern;
 }
 
 // Its own pattern, and the one for a name that is random although it looks like a word.
@@ -78,8 +92,7 @@ Usages count_usages(const std::vector<Pass>& passes) {
   Usages usages;
   for (const Pass& pass : passes) {
     std::set<std::string> points;
-    for (const std::string& name : pass.names) points.insert(tap_point(pass, name));
-    for (const std::string& name : pass.aliases) points.insert(tap_point(pass, name));
+    for (const std::string& point : tap_points(pass)) points.insert(point);
     if (!pass.paths.empty()) {
       const auto [own, wide] = file_filters(pass);
       points = {call_point(pass, own), wide_key(pass, wide)};
@@ -112,21 +125,14 @@ void widen_unstable_names(std::vector<Pass>& passes, const Usages& usages) {
   const auto is_single = [&](const Pass& pass) {
     return !pass.names.empty() && usages.at(pass.point).periods.size() == 1;
   };
-  const auto others_of = [](const Pass& pass) {
-    std::vector<std::string> points;
-    for (const auto* list : {&pass.names, &pass.aliases}) {
-      for (const std::string& name : *list) points.push_back(tap_point(pass, name));
-    }
-    return points;
-  };
   std::map<std::string, std::set<std::size_t>> periods;  // in which a name stands in for another
   for (const Pass& pass : passes) {
     if (!is_single(pass)) continue;
-    for (const std::string& point : others_of(pass)) periods[point].insert(pass.period);
+    for (const std::string& point : tap_points(pass)) periods[point].insert(pass.period);
   }
   for (Pass& pass : passes) {
     if (!is_single(pass)) continue;
-    std::vector<std::string> wider = others_of(pass);
+    std::vector<std::string> wider = tap_points(pass);
     std::erase_if(wider, [&](const auto& point) { return periods[point].size() < kLeastPeriods; });
     if (wider.empty()) continue;
     pass.point = *std::ranges::min_element(
@@ -170,13 +176,8 @@ void join_sends(std::vector<Pass>& passes) {
 
 }  // namespace
 
-std::string in_folder(const fs::path& path, const std::string& pattern) {
-  const std::string folder = name_pattern(path.parent_path().filename().string());
-  return folder.empty() ? pattern : folder + "/" + pattern;
-}
-
-std::string file_pattern(const std::string& path, bool keeps_digits) {
-  const std::string name = name_pattern(fs::path(path).filename().string(), keeps_digits);
+std::string file_pattern(const std::string& path) {
+  const std::string name = name_pattern(fs::path(path).filename().string());
   const auto is_letter = [](char c) { return is_alphanumeric(c) && (c < '0' || c > '9'); };
   return std::ranges::any_of(name, is_letter) ? name : in_folder(path, name);
 }
@@ -195,8 +196,7 @@ void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPla
   }
   widen_unstable_names(passes, usages);
   for (Pass& pass : passes) {
-    for (const std::string& name : pass.names) pass.counts.insert(tap_point(pass, name));
-    for (const std::string& name : pass.aliases) pass.counts.insert(tap_point(pass, name));
+    for (const std::string& point : tap_points(pass)) pass.counts.insert(point);
     if (!pass.is_call()) continue;
     for (const std::string& filter : filters[call_point(pass, "")]) {
       if (matches_filter(pass, filter)) pass.counts.insert(call_point(pass, filter));

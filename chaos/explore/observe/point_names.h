@@ -4,7 +4,6 @@
 // is one that the same pass would have in another run.
 #pragma once
 
-#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -16,10 +15,7 @@ namespace roulette::chaos::explore {
 // Sets `point`, `counts`, `continues` and `last`. The point of a system call is its `before`.
 void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPlan>& taps);
 
-// "index/*.ldb" for "/data/index/000005.ldb" and the pattern "*.ldb".
-[[nodiscard]] std::string in_folder(const std::filesystem::path& path, const std::string& pattern);
 // "wal/*" for "/data/wal/000001A7": the file's name without what may be a number or random.
-// With `keeps_digits`, a single digit stays, as in "wal.2".
-[[nodiscard]] std::string file_pattern(const std::string& path, bool keeps_digits = false);
+[[nodiscard]] std::string file_pattern(const std::string& path);
 
 }  // namespace roulette::chaos::explore

@@ -48,14 +48,12 @@ Traffic list_passes(const Recording& recording) {
   const PassLists empty(recording.periods.size());
   for (const Pass& pass : recording.passes) {
     if (!pass.point.empty() && !traffic.contains(pass.point))
-      traffic[pass.point] = {empty,
-                             empty,
-                             empty,
-                             false,
-                             false,
-                             is_opaque(pass),
-                             pass.split.has_value(),
-                             pass.trigger_point()};
+      traffic[pass.point] = {.counted = empty,
+                             .named = empty,
+                             .caused = empty,
+                             .opaque = is_opaque(pass),
+                             .split = pass.split.has_value(),
+                             .trigger_point = pass.trigger_point()};
   }
   const std::set<std::string> of_status = status_points(recording);
   for (std::size_t i = 0; i < recording.passes.size(); ++i) {
