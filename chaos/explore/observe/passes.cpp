@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "chaos/record/observed_lines.h"
-#include "chaos/record/system_files.h"
 #include "chaos/record/tolerant_reader.h"
 
 namespace roulette::chaos::explore {
@@ -151,6 +150,17 @@ Result<std::vector<record::FaultLine>> read_injected_faults(const std::string& r
   if (!read) return read.error();
   std::ranges::stable_sort(out, {}, &record::FaultLine::sent_us);
   return out;
+}
+
+Status for_each_tap_message(const std::string& run_dir,
+                            const std::function<void(const record::TapMessage&)>& take) {
+  return for_each_line(run_dir + "/" + record::kTapsRecord.path, [&](record::FieldReader& line) {
+    const auto head = line.read<record::StateLineHead>();
+    if (head.kind != record::TapMessage::kKind) return;
+    auto message = line.read<record::TapMessage>();
+    message.at_us = head.t_us;
+    take(message);
+  });
 }
 
 Result<Recording> read_recording(const std::string& run_dir, const OperationShape& shape,

@@ -17,6 +17,7 @@
 #include "chaos/explore/observe/observation.h"
 #include "chaos/record/fault_line.h"
 #include "chaos/record/field_reader.h"
+#include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
 
@@ -97,6 +98,10 @@ struct Recording {
 // Of any run, in the order in which they were sent.
 [[nodiscard]] Result<std::vector<record::FaultLine>> read_injected_faults(
     const std::string& run_dir);
+
+// Of any run. Each message has its `at_us`.
+[[nodiscard]] Status for_each_tap_message(
+    const std::string& run_dir, const std::function<void(const record::TapMessage&)>& take);
 
 // record::read_each_line(), with an error if the file cannot be read to its end.
 [[nodiscard]] Status for_each_line(const std::string& path,

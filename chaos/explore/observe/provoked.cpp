@@ -219,16 +219,11 @@ Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
   const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
   ProvokedReader reader(system, observation, shape, taps);
-  const Status read =
-      for_each_line(run_dir + "/" + record::kTapsRecord.path, [&](record::FieldReader& line) {
-        const auto head = line.read<record::StateLineHead>();
-        if (head.kind != TapMessage::kKind) return;
-        auto message = line.read<TapMessage>();
-        message.at_us = head.t_us;
-        if (is_of_activity(*faults, message)) return;
-        if (const record::FaultLine* fault = provoking_fault(*faults, message))
-          reader.take(message, fault->rule);
-      });
+  const Status read = for_each_tap_message(run_dir, [&](const TapMessage& message) {
+    if (is_of_activity(*faults, message)) return;
+    if (const record::FaultLine* fault = provoking_fault(*faults, message))
+      reader.take(message, fault->rule);
+  });
   if (!read) return read.error();
   std::vector<ProvokedStep> out = reader.steps();
   if (const Status calls = read_restart_calls(run_dir, observation, *faults, out); !calls)

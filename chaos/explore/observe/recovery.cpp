@@ -10,7 +10,6 @@
 #include "chaos/record/fault_line.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/record/system_files.h"
-#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -42,21 +41,15 @@ Result<RecoveryWindow> recovery_window(const std::string& run_dir, std::size_t r
   return window;
 }
 
-void take_message(record::FieldReader& line, const RecoveryWindow& window, std::vector<Pass>& out) {
-  const auto head = line.read<record::StateLineHead>();
-  if (head.kind != record::TapMessage::kKind || head.t_us < window.from_us ||
-      head.t_us >= window.until_us)
-    return;
-  const auto message = line.read<record::TapMessage>();
-  const Pass pass{.at_us = head.t_us,
-                  .kind = message.answer ? StepKind::Answer : StepKind::Request,
-                  .via = message.tap,
-                  .sender = message.sender,
-                  .own = message.operation_us != 0,
-                  .names = split_at(message.method, ','),
-                  .access = message.access,
-                  .irreversible = !message.txid.empty() || !message.transactions.empty()};
-  if (!message.failed && !pass.names.empty()) out.push_back(pass);
+Pass recovery_pass(const record::TapMessage& message) {
+  return {.at_us = message.at_us,
+          .kind = message.answer ? StepKind::Answer : StepKind::Request,
+          .via = message.tap,
+          .sender = message.sender,
+          .own = message.operation_us != 0,
+          .names = split_at(message.method, ','),
+          .access = message.access,
+          .irreversible = !message.txid.empty() || !message.transactions.empty()};
 }
 
 }  // namespace
@@ -69,25 +62,22 @@ Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t 
   const Result<RecoveryWindow> window = recovery_window(run_dir, rule);
   if (!window) return window.error();
   std::vector<Pass> passes;
-  const Status read =
-      for_each_line(run_dir + "/" + record::kTapsRecord.path,
-                    [&](record::FieldReader& line) { take_message(line, *window, passes); });
+  const Status read = for_each_tap_message(run_dir, [&](const record::TapMessage& message) {
+    const bool is_within = window->from_us <= message.at_us && message.at_us < window->until_us;
+    if (is_within && !message.failed && !message.method.empty())
+      passes.push_back(recovery_pass(message));
+  });
   if (!read) return read.error();
   std::ranges::stable_sort(passes, {}, &Pass::at_us);
   name_passes(passes, experiment->system->taps);
   std::vector<Step> steps;
   std::map<std::string, std::size_t> seen;  // the index of each point's step
   for (const Pass& pass : passes) {
-    if (const auto known = seen.find(pass.point); known != seen.end()) {
-      Step& first = steps[known->second];
-      first.access = std::max(first.access, pass.access);
-      first.carries = first.carries || pass.own;
-      continue;
-    }
-    seen.emplace(pass.point, steps.size());
-    Step& step = steps.emplace_back();
-    step.access = pass.access;
-    step.carries = pass.own;
+    const auto [index, is_new] = seen.try_emplace(pass.point, steps.size());
+    Step& step = is_new ? steps.emplace_back() : steps[index->second];
+    step.access = is_new ? pass.access : std::max(step.access, pass.access);
+    step.carries = step.carries || pass.own;
+    if (!is_new) continue;
     step.point = pass.point;
     step.kind = pass.kind;
     step.via = pass.via;
