@@ -29,9 +29,12 @@ std::string fault_label(const CellRules& rules) {
   return first == second ? first + " twice" : first + "+" + second;
 }
 
+std::string pass_label(const CellTrigger& at) {
+  return at.point + (at.occurrence > 1 ? kRowNumber + std::to_string(at.occurrence) : "");
+}
+
 std::string trigger_label(const CellTrigger& at) {
-  return at.point + (at.occurrence > 1 ? kRowNumber + std::to_string(at.occurrence) : "") +
-         (at.after.empty() ? "" : " after " + at.after);
+  return pass_label(at) + (at.after.empty() ? "" : " after " + at.after);
 }
 
 // Of a cell that was not planned for a place.
@@ -68,30 +71,30 @@ bool is_scenario(const CellRules& rules) {
   return first != nullptr && (first->is_activity || first->one_by_one);
 }
 
-// Its row is the work, and the pass within it at which a fault is injected.
-Cell labelled_scenario(const CellTarget& victim, CellRules rules) {
+Cell cell_with_labels(const std::string& row, const std::string& fault, const CellTarget& victim,
+                      CellRules rules) {
   Cell cell;
   record::CellResult& labels = cell.result;
-  const CellRule& first = rules.front();
-  labels.point =
-      "(" + (first.target.kind == TargetKind::Procedure ? first.target.name : first.kind);
-  labels.point += ")";
-  std::vector<std::string> kinds;
-  for (const CellRule& rule : rules) {
-    if (std::ranges::count(kinds, kind_label(rule.kind)) == 0)
-      kinds.push_back(kind_label(rule.kind));
-    if (!rule.trigger) continue;
-    labels.point += " " + rule.trigger->point;
-    if (rule.trigger->occurrence > 1)
-      labels.point += kRowNumber + std::to_string(rule.trigger->occurrence);
-  }
-  labels.fault = joined(kinds, "+");
+  labels.point = row;
+  labels.fault = fault;
   labels.victims = victim_label(victim);
-  labels.id = labels.point + "/" + labels.fault;
-  if (!labels.victims.empty()) labels.id += "/" + labels.victims;
+  labels.id = row + "/" + fault + (labels.victims.empty() ? "" : "/" + labels.victims);
   cell.victim = victim;
   cell.rules = std::move(rules);
   return cell;
+}
+
+// Its row is the work, and the pass within it at which a fault is injected.
+Cell labelled_scenario(const CellTarget& victim, CellRules rules) {
+  const CellRule& first = rules.front();
+  std::string row =
+      "(" + (first.target.kind == TargetKind::Procedure ? first.target.name : first.kind) + ")";
+  std::vector<std::string> kinds;
+  for (const CellRule& rule : rules) {
+    record::note_once(kinds, kind_label(rule.kind));
+    if (rule.trigger) row += " " + pass_label(*rule.trigger);
+  }
+  return cell_with_labels(row, joined(kinds, "+"), victim, std::move(rules));
 }
 
 std::string id_with_inner_points(Cell cell) {
@@ -114,26 +117,16 @@ std::string scenario_defect(const Cell& cell) {
 
 Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules rules) {
   if (is_scenario(rules)) return labelled_scenario(victim, std::move(rules));
-  Cell cell;
-  record::CellResult& labels = cell.result;
-  labels.point = row.empty() ? row_of_rule(rules.front()) : row;
-  labels.fault = fault_label(rules);
-  labels.victims = victim_label(victim);
-  labels.id = labels.point + "/" + labels.fault;
-  if (!labels.victims.empty()) labels.id += "/" + labels.victims;
-  if (const CellRule& last = rules.back(); last.during_recovery && last.trigger)
-    labels.id += "/" + trigger_label(*last.trigger);
-  cell.victim = victim;
-  cell.rules = std::move(rules);
+  const std::string point = row.empty() ? row_of_rule(rules.front()) : row;
+  const std::string fault = fault_label(rules);
+  Cell cell = cell_with_labels(point, fault, victim, std::move(rules));
+  if (ends_at_provoked_call(cell.rules))
+    cell.result.id += "/" + trigger_label(*cell.rules.back().trigger);
   return cell;
 }
 
 Cell labelled_gap(const std::string& name) {
-  Cell cell;
-  cell.result.point = kMissingRow;
-  cell.result.fault = name;
-  cell.result.id = cell.result.point + "/" + name;
-  return cell;
+  return cell_with_labels(kMissingRow, name, {}, {});
 }
 
 void add_duration_to_id(Cell& cell) {
