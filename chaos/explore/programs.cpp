@@ -18,6 +18,7 @@
 #include "chaos/base/process/software.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/section_kind.h"
+#include "chaos/explore/results.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
@@ -248,35 +249,23 @@ bool gives_pods_a_tag(const experiment::SystemPlan& system, const CellRule& rule
 
 std::string programs_digest(const experiment::SystemPlan& system) {
   ProgramSearch search;
+  // An empty folder stands for the tool's own.
+  const auto add = [&search](const CommandWords& words, fs::path folder = {}) {
+    if (std::error_code error; folder.empty()) folder = fs::current_path(error);
+    search.add_command(words, folder);
+  };
   for (const experiment::PartPlan& part : system.parts) {
-    std::error_code error;
-    std::vector<CommandWords> commands{part.target.start_words, CommandWords{part.target.program}};
+    add(part.target.start_words);
+    add({part.target.program});
     for (const auto* steps : {&part.start.before_start, &part.start.after_start}) {
-      for (const experiment::StartStep& step : *steps) commands.push_back(step.command);
+      for (const experiment::StartStep& step : *steps) add(step.command);
     }
-    for (const CommandWords& words : commands) {
-      fs::path folder = fs::current_path(error);
-      search.add_command(words, folder);
-    }
-    const int pid = part.target.stated_pid ? part.target.stated_pid() : 0;
-    fs::path folder = pid == 0 ? "" : proc_link(proc_folder(pid) / "cwd");
-    if (folder.empty()) folder = fs::current_path(error);
-    if (pid != 0) search.add_command(command_line_of(pid), folder);
+    if (const int pid = part.target.stated_pid ? part.target.stated_pid() : 0; pid != 0)
+      add(command_line_of(pid), proc_link(proc_folder(pid) / "cwd"));
   }
   for (const auto& section : system.sections) {
-    for (const experiment::SectionCommand& command : section->commands()) {
-      std::error_code error;
-      fs::path folder = fs::current_path(error);
-      search.add_command(command.words, folder);
-    }
+    for (const experiment::SectionCommand& command : section->commands()) add(command.words);
   }
-  return search.digest();
-}
-
-std::string command_digest(const std::vector<std::string>& words, const fs::path& folder) {
-  ProgramSearch search;
-  fs::path start = folder;
-  search.add_command(words, start);
   return search.digest();
 }
 
@@ -299,13 +288,9 @@ bool reopen_tagged_upgrades(const experiment::SystemPlan& system, Exploration& e
   const auto has_tag = [&system](const CellRule& rule) { return gives_pods_a_tag(system, rule); };
   bool out = false;
   for (Cell& cell : exploration.cells) {
-    record::CellResult& result = cell.result;
     if (!cell.has_held() || std::ranges::none_of(cell.rules, has_tag)) continue;
-    result.status = record::CellStatus::NotRun;
-    result.run_folder.clear();
-    result.victim_names.clear();
-    result.fault_id = 0;
-    cell.rule = cell.attempts = 0;
+    decide(cell, record::CellStatus::NotRun, "", "", {});
+    cell.attempts = 0;
     cell.danger = 0;  // or it would take the time of every call
     out = true;
   }

@@ -6,7 +6,6 @@
 
 #include <filesystem>
 #include <string>
-#include <vector>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/record/exploration.h"
@@ -16,9 +15,6 @@ namespace roulette::chaos::explore {
 
 // In hex.
 [[nodiscard]] std::string programs_digest(const experiment::SystemPlan& system);
-// The same for one command that starts in `folder`.
-[[nodiscard]] std::string command_digest(const std::vector<std::string>& words,
-                                         const std::filesystem::path& folder);
 
 // An error names a part that ran another build in the later run (docs/audit/evidence.md). A
 // process that only came or went is not another build.

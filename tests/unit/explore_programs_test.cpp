@@ -22,6 +22,18 @@ void put_program_file(const std::filesystem::path& path, const std::string& text
   std::ofstream(path) << text;
 }
 
+// Of a system whose only part has this command, explored from `folder`.
+std::string command_digest(const std::vector<std::string>& words,
+                           const std::filesystem::path& folder) {
+  experiment::SystemPlan system;
+  system.parts.emplace_back().target.start_words = words;
+  const std::filesystem::path before = std::filesystem::current_path();
+  std::filesystem::current_path(folder);
+  std::string out = programs_digest(system);
+  std::filesystem::current_path(before);
+  return out;
+}
+
 TEST_CASE("a change to the code that a command loads is noticed, and one to its data is not") {
   const std::vector<std::pair<std::vector<std::string>, std::string>> commands{
       {{"./java", "-cp", "lib/dep.jar:lib/app.jar", "Main"}, "lib/app.jar"},
