@@ -86,7 +86,7 @@ std::vector<FaultPlace> places_of(const OperationShape& shape, const Observation
     if (place->is_effect) {
       place->distance = 0;
       waits = 0;
-    } else if (waits && is_wait(*place->step) && !place->step->spared.pause && !place->background) {
+    } else if (waits && is_paused_at(*place)) {
       ++*waits;
     }
     place->waits_to_effect = waits;

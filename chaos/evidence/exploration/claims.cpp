@@ -243,13 +243,6 @@ Sentences Claims::check_untested() {
   return out;
 }
 
-void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const Verification& run,
-                        Sentences& out) {
-  if (const std::string why = hold_defect(exploration_, cell, entry, run); !why.empty())
-    return object("cell " + cell.result.id + " is listed as held, but " + why, out);
-  explore::update_untested(workload_, cell, *run.verdict, untested_);
-}
-
 // An earlier release had other findings and observations.
 void Claims::check_as_current(std::size_t index, const Verification& run,
                               const std::filesystem::path& records, Sentences& out) {
@@ -290,15 +283,16 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   const bool closed = is_closed(exploration_, entry, run, experiment::closing_rules(*experiment));
   for (const Cell& cell : exploration_.cells) {
     if (cell.result.run_folder != entry.folder) continue;
-    if (cell.has_held() && !closed)
-      object("cell " + cell.result.id +
-                 " is listed as held, but its run does not end with the "
-                 "closing cells",
-             out);
-    else if (cell.has_held())
-      check_held(cell, entry, run, out);
-    else if (!explore::lists(entry.cells, cell.result.id))
+    if (cell.has_held()) {
+      const std::string why = closed ? hold_defect(exploration_, cell, entry, run)
+                                     : "its run does not end with the closing cells";
+      if (why.empty())
+        explore::update_untested(workload_, cell, *run.verdict, untested_);
+      else
+        object("cell " + cell.result.id + " is listed as held, but " + why, out);
+    } else if (!explore::lists(entry.cells, cell.result.id)) {
       out.push_back("the run does not have the cell " + cell.result.id + ", which names it");
+    }
   }
   if (!is_older_) check_as_current(index, run, records, out);
   if (verdict_of(exploration_) == judge::VerdictKind::Pass) {

@@ -52,8 +52,6 @@ class Claims {
  private:
   // `what` is false under today's rules. An older release may have been right under its own.
   void object(const std::string& what, std::vector<std::string>& out);
-  void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
-                  const Verification& run, std::vector<std::string>& out);
   void check_as_current(std::size_t index, const Verification& run,
                         const std::filesystem::path& records, std::vector<std::string>& out);
 
