@@ -38,16 +38,6 @@ bool can_decide(const RunOutcome& outcome, bool counts, const Cell& cell) {
   return counts ? !cell.has_held() && !cell.has_failed() : cell.is_open() && !outcome.has_stalled;
 }
 
-void note_times(const Exploration& exploration, const CellList& cells, const RunOutcome& outcome,
-                RunEntry& run) {
-  for (std::size_t i = 0; i < cells.size(); ++i) {
-    const Cell& cell = exploration.cells[cells[i]];
-    if (cell.tier == Tier::Closing || !outcome.cells[i].due_us) continue;
-    run.cells_s += outcome.cells[i].took_ms / 1000;
-    run.estimated_s += cell.cost_ms / 1000.0;
-  }
-}
-
 }  // namespace
 
 void add_cells(const CellPlan& plan, Exploration& exploration) {
@@ -100,11 +90,12 @@ void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& explo
     if (tier == Tier::Search && has_fired) tier = Tier::Messages;
   }
   if (outcome.interrupted || cells.empty()) return;
-  note_times(exploration, cells, outcome, entry);
   bool counts = outcome.is_sound;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (exploration.cells[cells[i]].tier == Tier::Closing)
       counts = counts && outcome.cells[i].injection == InjectionStatus::Proven;
+    else
+      entry.cells_s += outcome.cells[i].took_ms / 1000;
   }
   bool has_progressed = false;
   for (std::size_t i = 0; i < cells.size(); ++i) {

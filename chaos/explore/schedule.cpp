@@ -14,8 +14,9 @@
 namespace roulette::chaos::explore {
 namespace {
 
-constexpr double kStartS = 10;       // of a run, until runs have shown it
-constexpr double kPriorCellsS = 30;  // the weight of the planner's estimates against measurements
+constexpr double kStartS = 10;  // of a run, until runs have shown it
+// Until cells have shown it, each is taken to wait for a part of a lease, as long as the hold.
+constexpr double kCellsInHold = 4, kGuessedCells = 10;
 constexpr double kUsualLoadS = 100;  // results are kept when a run ends
 constexpr double kOverheadsInLoad = 2;
 constexpr double kLessIfAlike = 4;            // danger, for each cell before it with its fault
@@ -37,11 +38,9 @@ std::vector<std::string> restarted_by(const WorkloadCells& workload, const Obser
   const CellRule& rule = cell.rules.front();
   if (role != KindRole::Crash && role != KindRole::Stop && role != KindRole::Disk) return {};
   if (!rule.target.name.empty()) return {rule.target.name};
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) {
-      if (rule.trigger == trigger_of(step))
-        return rule.target.kind == TargetKind::Receiver ? step.receivers : step.senders;
-    }
+  for (const Step* step : all_steps(observation)) {
+    if (rule.trigger == trigger_of(*step))
+      return rule.target.kind == TargetKind::Receiver ? step->receivers : step->senders;
   }
   return rule.among;
 }
@@ -72,39 +71,42 @@ Schedule::Schedule(const Exploration& exploration, const WorkloadCells& workload
                    std::uint32_t copies)
     : exploration_(exploration), workload_(workload), copies_(std::max(copies, 1U)) {
   std::set<std::string> busy;
-  double measured_s = kPriorCellsS, estimated_s = kPriorCellsS, overheads_s = 0, runs = 0;
+  double overheads_s = 0, runs = 0;
   for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
     const RunEntry& run = exploration.runs[i];
     if (is_under_way(exploration, i)) busy.insert(run.cells.begin(), run.cells.end());
-    if (run.estimated_s == 0) continue;
-    measured_s += run.cells_s;
-    estimated_s += run.estimated_s;
+    if (run.cells_s == 0) continue;
     overheads_s += run.took_s - run.cells_s;
     ++runs;
   }
-  pace_ = measured_s / estimated_s;
-  double closing_s = 0;
+  double closing_s = 0, timed = kGuessedCells, extras_s = timed * workload.hold_s / kCellsInHold;
   for (std::size_t i = 0; i < exploration.cells.size(); ++i) {
     const Cell& cell = exploration.cells[i];
     if (cell.tier == Tier::Closing)
       closing_s += cell.cost_ms / 1000.0;
     else if (cell.is_open() && !busy.contains(cell.result.id))
       waiting_.push_back(i);
+    if (cell.tier == Tier::Closing || !cell.has_held()) continue;
+    extras_s += (cell.result.took_ms - cell.cost_ms) / 1000;
+    ++timed;
   }
+  extra_s_ = extras_s / timed;
   overhead_s_ =
       runs > 0 ? overheads_s / runs : kStartS + workload.hold_s + closing_s + workload.watch_s;
 }
 
 double Schedule::cell_s(const Cell& cell) const {
-  return cell.cost_ms / 1000.0 * pace_;
+  return std::max(cell.cost_ms / 1000.0 + extra_s_, cell.cost_ms / 2000.0);
 }
 
-// Towards the end, each copy gets a share of what is left, if that is worth the start of a run.
+// The first runs are shorter, which spreads the most dangerous cells over all copies. Towards the
+// end, each copy gets a share of what is left, if that is worth the start of a run.
 double Schedule::load_s() const {
   double open_s = 0;
   for (const Cell& cell : exploration_.cells) open_s += cell.is_open() ? cell_s(cell) : 0;
+  const double overheads = exploration_.runs.size() <= copies_ + 1 ? 1 : kOverheadsInLoad;
   return std::clamp(open_s / copies_, overhead_s_ / 2,
-                    std::max(kUsualLoadS, kOverheadsInLoad * overhead_s_));
+                    std::max(kUsualLoadS, overheads * overhead_s_));
 }
 
 double Schedule::left_s(std::int64_t now_s) const {
@@ -175,6 +177,34 @@ CellList Schedule::ranked() const {
   return out;
 }
 
+// The first of `order`, and as many others as fit. Those that would wait for a long hold, because
+// they restart other parts, only fill what is left.
+CellList Schedule::batch_of(const CellList& order, double left_s) const {
+  CellList out;
+  std::set<std::vector<std::string>> restarts{{}};
+  std::size_t rules = 0;
+  bool has_disk_cell = false;
+  for (const bool may_wait : {workload_.hold_s < kStartS, true}) {
+    for (const std::size_t i : order) {
+      const Cell& cell = exploration_.cells[i];
+      const auto parts = restarted_by(workload_, exploration_.observation, cell);
+      const double wait_s = restarts.size() > 1 && !restarts.contains(parts) ? workload_.hold_s : 0;
+      // A disk cell needs the start of a run, so it takes one even if the run is full.
+      const bool fits = (cell.changes_disk && wait_s < kStartS) || cell_s(cell) + wait_s <= left_s;
+      const bool is_allowed = !runs_alone(cell) && !(cell.changes_disk && has_disk_cell) &&
+                              (may_wait || wait_s == 0) && std::ranges::count(out, i) == 0 &&
+                              rules + cell.rules.size() <= kMostRulesInRun;
+      if (!out.empty() && !(fits && is_allowed)) continue;
+      out.push_back(i);
+      left_s -= cell_s(cell) + wait_s;
+      restarts.insert(parts);
+      rules += cell.rules.size();
+      has_disk_cell = has_disk_cell || cell.changes_disk;
+    }
+  }
+  return out;
+}
+
 CellList Schedule::next_cells(double most_s) const {
   const std::vector<Cell>& cells = exploration_.cells;
   const CellList closing = closing_cells(exploration_);
@@ -185,29 +215,8 @@ CellList Schedule::next_cells(double most_s) const {
   const CellList order = ranked();
   // Without its closing cells, no run could hold a cell.
   if (order.empty() || std::ranges::any_of(closing, is_hopeless)) return {};
-  const Cell& first = cells[order.front()];
-  CellList out{order.front()};
-  double left_s = std::min(most_s, load_s()) - cell_s(first);
-  std::size_t rules = first.rules.size();
-  bool has_disk_cell = first.changes_disk;
-  const auto restarts_of = [this](const Cell& cell) {
-    return restarted_by(workload_, exploration_.observation, cell);
-  };
-  std::set<std::vector<std::string>> restarts{{}, restarts_of(first)};
-  for (const std::size_t i : order) {
-    const Cell& cell = cells[i];
-    const bool waits_for_hold = restarts.size() > 1 && !restarts.contains(restarts_of(cell));
-    const double cost_s = cell_s(cell) + (waits_for_hold ? workload_.hold_s : 0);
-    // A disk cell needs the start of a run, so it takes one even if the run is full.
-    const bool fits = cell.changes_disk ? !has_disk_cell : cost_s <= left_s;
-    if (runs_alone(first) || rules + cell.rules.size() > kMostRulesInRun) break;
-    if (i == order.front() || runs_alone(cell) || !fits) continue;
-    out.push_back(i);
-    left_s -= cost_s;
-    restarts.insert(restarts_of(cell));
-    rules += cell.rules.size();
-    has_disk_cell = has_disk_cell || cell.changes_disk;
-  }
+  CellList out = runs_alone(cells[order.front()]) ? CellList{order.front()}
+                                                  : batch_of(order, std::min(most_s, load_s()));
   arrange(workload_, exploration_, out);
   out.insert(out.end(), closing.begin(), closing.end());
   return out;

@@ -32,13 +32,14 @@ class Schedule {
 
  private:
   [[nodiscard]] CellList ranked() const;
+  [[nodiscard]] CellList batch_of(const CellList& order, double left_s) const;
   [[nodiscard]] bool wants_long_cells() const;
 
   const Exploration& exploration_;
   const WorkloadCells& workload_;
   const std::uint32_t copies_;
-  CellList waiting_;  // open, and in no run
-  double pace_ = 1;   // measured time of cells over their estimates
+  CellList waiting_;    // open, and in no run
+  double extra_s_ = 0;  // that a cell takes beyond its estimate, for the timers of the system
   double overhead_s_ = 0;
 };
 

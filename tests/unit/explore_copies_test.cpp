@@ -120,6 +120,15 @@ TEST_CASE("copies: runs that are idle for a while do not invite many more") {
   CHECK(machine.runs <= 13);
 }
 
+TEST_CASE("copies: the cost of a start is not taken for that of a run") {
+  Machine machine;
+  const std::uint32_t guessed = machine.capacity.expected();
+  machine.capacity.note({20, 20, 16'000}, 1, true);
+  CHECK(machine.capacity.expected() == guessed);
+  machine.capacity.note({40, 40, 16'000}, 1, false);
+  CHECK(machine.capacity.expected() < guessed);
+}
+
 TEST_CASE("copies: each stall lowers their number for good, down to one") {
   Machine machine;
   machine.work(600, 0.085);

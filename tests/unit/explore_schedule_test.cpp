@@ -69,9 +69,28 @@ TEST_CASE("the estimates of cells follow the times that runs have measured") {
   RunEntry& slow = runs.state.runs.emplace_back();
   slow.took_s = 100;
   slow.cells_s = 90;
-  slow.estimated_s = 30;
-  CHECK(runs.schedule().cell_s(runs.cell(kLostClaim)) == Approx(2 * planned_s));
+  Cell& held = runs.cell(kKillAtPayment);
+  held.result.status = CellStatus::Exercised;
+  held.result.took_ms = held.cost_ms + 33'000;
+  CHECK(runs.schedule().cell_s(runs.cell(kLostClaim)) > planned_s + 2.5);
   CHECK(runs.schedule().overhead_s() == Approx(10));
+}
+
+TEST_CASE("with a long hold, a run restarts only one part while other cells can fill it") {
+  std::string text = kPayouts;
+  text.insert(text.find("cookie: c"), "hold_blocks_s: 50, ");
+  MadeUpRuns runs(text.c_str());
+  for (Cell& cell : runs.state.cells) cell.extends_plan = false;
+  std::set<std::string> restarted;
+  for (const std::size_t i : runs.schedule().next_cells(600)) {
+    const Cell& cell = runs.state.cells[i];
+    const CellRule& rule = cell.rules.front();
+    if (cell.tier != Tier::Closing && rule.recover && rule.kind != "SIGSTOP")
+      restarted.insert(rule.target.kind == TargetKind::Sender ? "api"
+                       : rule.target.name.empty()             ? "store"
+                                                              : rule.target.name);
+  }
+  CHECK(restarted.size() == 1);
 }
 
 TEST_CASE("a fault waits for its point as long as a slow service needs, and then for a lease") {

@@ -72,17 +72,18 @@ CopyCapacity::CopyCapacity(std::uint32_t most, const MachineUse& idle)
       busy_s_(kGuessedShare * kWeightOfGuessS),
       runs_s_(kWeightOfGuessS) {}
 
-void CopyCapacity::note(const MachineUse& use, std::uint32_t runs) {
+void CopyCapacity::note(const MachineUse& use, std::uint32_t runs, bool is_starting) {
   const double span_s = use.time_s - last_.time_s;
   if (span_s <= 0) return;
   const double share = std::clamp((use.busy_s - last_.busy_s) / span_s, 0.0, 1.0);
   last_ = use;
   recent_share_ = std::lerp(share, recent_share_, std::exp(-span_s / kRecentS));
   if (runs == 0) return;
+  run_mib_ = (idle_mib_ - use.available_mib) / runs;
+  if (is_starting) return;
   const double kept = std::exp(-span_s / kRememberedS);
   busy_s_ = busy_s_ * kept + share * span_s;
   runs_s_ = runs_s_ * kept + runs * span_s;
-  run_mib_ = (idle_mib_ - use.available_mib) / runs;
 }
 
 std::uint32_t CopyCapacity::expected() const {

@@ -23,8 +23,9 @@ class CopyCapacity {
  public:
   CopyCapacity(std::uint32_t most, const MachineUse& idle);
 
-  // `runs` have been in progress since the last call.
-  void note(const MachineUse& use, std::uint32_t runs);
+  // `runs` have been in progress since the last call. `is_starting`: one of them has not begun its
+  // load, so this use says little about what a run will need.
+  void note(const MachineUse& use, std::uint32_t runs, bool is_starting = false);
   // When the machine is full.
   [[nodiscard]] std::uint32_t expected() const;
   [[nodiscard]] bool allows_more_than(std::uint32_t runs) const;

@@ -157,6 +157,9 @@ struct CopyRunner::Copy {
   bool is_made = false, has_had_faults = false, is_retired = false;
 
   [[nodiscard]] bool is_free() const { return !run && !is_retired; }
+  [[nodiscard]] bool is_starting() const {
+    return run && !(run->process && has_begun_load(*run->process));
+  }
   [[nodiscard]] bool has_result() const { return run && run->has_ended(); }
   [[nodiscard]] bool is_gone() const {
     return is_retired && !run && (!supervisor || supervisor->has_ended());
@@ -247,12 +250,9 @@ void CopyRunner::end_runs() {
 }
 
 bool CopyRunner::has_room() const {
-  const auto is_starting = [](const Copy& one) {
-    return one.run && !(one.run->process && has_begun_load(*one.run->process));
-  };
   const std::uint32_t runs = runs_in_progress();
-  return runs == 0 ||
-         (base_ && capacity_.allows_more_than(runs) && std::ranges::none_of(copies_, is_starting));
+  return runs == 0 || (base_ && capacity_.allows_more_than(runs) &&
+                       std::ranges::none_of(copies_, &Copy::is_starting));
 }
 
 bool CopyRunner::was_signalled() const {
@@ -353,7 +353,8 @@ void CopyRunner::look() {
   copies_.remove_if([](const Copy& one) { return one.is_gone(); });
   if (runtime::monotonic_s() < measured_s_ + kMeasureEveryS) return;
   measured_s_ = runtime::monotonic_s();
-  capacity_.note(machine_use(), runs_in_progress());
+  capacity_.note(machine_use(), runs_in_progress(),
+                 std::ranges::any_of(copies_, &Copy::is_starting));
 }
 
 // After its first alarm, every line on a run's progress begins like one.

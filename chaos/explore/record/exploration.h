@@ -75,7 +75,6 @@ struct RunEntry {
   std::int64_t started_s = 0;              // Unix time
   double took_s = 0;                       // 0 until it has ended
   double cells_s = 0;                      // of that, for its cells without the closing ones
-  double estimated_s = 0;                  // for those of them that had their turn
   std::optional<std::uint32_t> copy = {};  // of the system; nothing: the original
   std::optional<bool> failed_early = {};   // for damage from before its first fault
 };

@@ -203,7 +203,6 @@ void members(MaybeConst<RunEntry> auto& run, auto& member) {
   member("started_s", run.started_s);
   member("took_s", run.took_s);
   member("cells_s", run.cells_s);
-  member("estimated_s", run.estimated_s);
   member("copy", run.copy);
   member("failed_early", run.failed_early);
 }

@@ -58,6 +58,7 @@ struct Trial {
   std::size_t finding = 0;   // of a repetition
   std::size_t run = 0;       // its place in Exploration::runs
   double reserved_s = 0;     // of the approved minutes, beyond what the audit log has taken
+  bool gives_way = false;    // it was stopped to make room for the repetitions of a finding
 };
 
 class ExploreStrategy final : public engine::Strategy {
@@ -77,8 +78,13 @@ class ExploreStrategy final : public engine::Strategy {
   [[nodiscard]] Schedule schedule() const {
     return {state_, workload_, copies_ != nullptr ? copies_->capacity() : 1};
   }
+  [[nodiscard]] bool is_repeating() const {
+    return std::ranges::any_of(under_way_,
+                               [](const auto& one) { return is_repetition(one.second.purpose); });
+  }
   [[nodiscard]] std::nullopt_t end(const std::string& why);
   void stop(const std::string& why);
+  void make_room_for_repetitions();
   [[nodiscard]] std::optional<Trial> choose(double approved_s);
   [[nodiscard]] std::optional<Trial> within_budget(Trial trial, double approved_s);
   [[nodiscard]] std::string heading(const Trial& trial) const;
@@ -165,6 +171,13 @@ void ExploreStrategy::stop(const std::string& why) {
   if (copies_ != nullptr) copies_->end_runs();
 }
 
+// Without --keep-going, the other runs matter only if the finding cannot be repeated.
+void ExploreStrategy::make_room_for_repetitions() {
+  if (options_.keep_going || copies_ == nullptr || is_repeating()) return;
+  for (auto& [copy, trial] : under_way_) trial.gives_way = true;
+  copies_->end_runs();
+}
+
 std::optional<Trial> ExploreStrategy::choose(double approved_s) {
   if (!state_.ending.empty()) return std::nullopt;
   if (fails_without_faults(state_)) return end("it stopped at a finding");
@@ -180,8 +193,7 @@ std::optional<Trial> ExploreStrategy::choose(double approved_s) {
         {shrinks ? Purpose::Shrink : Purpose::Repeat, next->cells, HUGE_VAL, next->finding},
         approved_s);
   }
-  const auto repeats = [](const auto& one) { return is_repetition(one.second.purpose); };
-  if (!options_.keep_going && std::ranges::any_of(under_way_, repeats)) return std::nullopt;
+  if (!options_.keep_going && is_repeating()) return std::nullopt;
   if (!options_.keep_going && has_reproduction(state_)) {
     stop("it stopped at a finding");
     return std::nullopt;
@@ -296,7 +308,8 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
 void ExploreStrategy::take_error(const Trial& trial, const engine::RunResult& run,
                                  const Error& error) {
   const bool observes = trial.purpose == Purpose::Observe;
-  const bool goes_on = ++errors_in_a_row_ < (observes ? kMostErrorsBeforePlan : kMostErrors) &&
+  if (!trial.gives_way) ++errors_in_a_row_;
+  const bool goes_on = errors_in_a_row_ < (observes ? kMostErrorsBeforePlan : kMostErrors) &&
                        error.kind != ErrorKind::Usage && !(observes && run.began_load);
   if (!goes_on && !run.stopped) stop("a run ended with an error: " + error.message);
   if (run.end)
@@ -304,7 +317,7 @@ void ExploreStrategy::take_error(const Trial& trial, const engine::RunResult& ru
   state_.runs.at(trial.run).summary = error.message;
   if (run.began_load) return rule_out_pass(trial.run, kNoVerdictReason, state_);
   if (!run.logged && (goes_on || !observes)) state_.runs.pop_back();
-  if (copies_ != nullptr && is_prepared_) copies_->reduce();
+  if (copies_ != nullptr && is_prepared_ && !trial.gives_way) copies_->reduce();
 }
 
 Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
@@ -317,7 +330,7 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
   const Result<judge::JudgedRun> judged = judge::judge_folder_records(end.run_dir);
   if (!judged) return judged.error();
   const RunOutcome outcome = outcome_of(workload_, state_, trial.cells, *judged);
-  if (state_.ending.empty() || !outcome.interrupted)
+  if (!outcome.interrupted || (state_.ending.empty() && !trial.gives_way))
     std::cerr << "run " << trial.run + 1 << " ends in " << entry.verdict << ": " << outcome.summary
               << std::endl;
   // Cells that held for one build say nothing about another, so the exploration ends for good.
@@ -329,7 +342,7 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
     rule_out_pass(trial.run, same.error().message, state_);
   }
   if (outcome.verdict == judge::VerdictKind::Fail) return take_failure(trial, outcome);
-  if (outcome.interrupted) stop("a run was stopped: " + outcome.summary);
+  if (outcome.interrupted && !trial.gives_way) stop("a run was stopped: " + outcome.summary);
   if (outcome.has_stalled && copies_ != nullptr) copies_->reduce();
   if (is_repetition(trial.purpose)) return {};
   if (trial.purpose == Purpose::Observe && !outcome.interrupted) {
@@ -359,6 +372,7 @@ Status ExploreStrategy::take_failure(const Trial& trial, const RunOutcome& outco
               << unmasked(view::explanation_of(state_, found)) << "\n";
     for (const std::string& cell : view::sentences_of(state_, found.cells))
       std::cerr << "The likeliest cause, which is now repeated: " << cell << std::endl;
+    make_room_for_repetitions();
     return {};
   }
   if (!record_repetition(trial.run, trial.finding, outcome, state_)) return {};

@@ -1,9 +1,11 @@
 // Mining, keeping and giving back a chain: see mined_chain.h.
 #include "chaos/workload/payments/mined_chain.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -20,6 +22,7 @@ namespace {
 using FaultStage = NodeFault::Stage;
 
 constexpr Duration kLook = milliseconds(100);
+constexpr std::int64_t kLooksInWait = 8;  // so a payment is seen at most an eighth later
 constexpr std::int64_t kMostBlocksBetweenRuns = 10'000;
 
 }  // namespace
@@ -41,7 +44,9 @@ struct MinedChain::State {
   record::OwnDelayLog holds;
   AnswerSamples answers;
   std::optional<Instant> holding_since;
-  std::uint64_t seen = 0;  // the newest wish that a whole look came behind
+  Instant expected_from{};               // of the newest payment that may come
+  std::map<std::string, Bytes> scripts;  // by address
+  std::uint64_t seen = 0;                // the newest wish that a whole look came behind
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
   std::atomic<bool> ending = false;
@@ -146,9 +151,19 @@ struct MinedChain::State {
     holding_since = holding ? std::optional(loop.now()) : std::nullopt;
   }
 
-  void go_on(Duration between_looks) {
-    while (!ending) {
+  bool look_is_due(Instant last_look, Duration longest) const {
+    if (current_fault() || block_is_due()) return true;
+    const std::lock_guard lock(shared);
+    const Duration wait = microseconds((loop.now() - expected_from).us / kLooksInWait);
+    return wishes > seen || (mine_at_once && !held) ||
+           loop.now() - last_look >= std::min(wait, longest);
+  }
+
+  void go_on(Duration shortest, Duration longest) {
+    for (Instant last_look{}; !ending; pause(shortest)) {
       follow_holds();
+      if (!look_is_due(last_look, longest)) continue;
+      last_look = loop.now();
       const std::uint64_t wished = wishes;
       const Status looked = look(wished > seen && before_kill);
       {
@@ -158,7 +173,6 @@ struct MinedChain::State {
         mining = false;
       }
       looked_again.notify_all();
-      pause(between_looks);
     }
   }
 
@@ -212,12 +226,21 @@ Status MinedChain::start_at(const ChainPoint& earlier) {
                                        ": pause less between runs, or stop the other miner"};
 }
 
-void MinedChain::mine_steadily(Duration look) {
-  state_->steady = std::thread([state = state_.get(), look] { state->go_on(look); });
+void MinedChain::mine_steadily(Duration shortest, Duration longest) {
+  state_->steady = std::thread(&State::go_on, state_.get(), shortest, longest);
 }
 
+void MinedChain::expect_payment(Instant now) {
+  const std::lock_guard lock(state_->shared);
+  state_->expected_from = now;
+}
+
+// A sequence asks about each open order many times a second.
 Bytes MinedChain::script_of(const std::string& address) const {
-  return state_->node->script_of(address);
+  const std::lock_guard lock(state_->shared);
+  const auto [known, is_new] = state_->scripts.try_emplace(address);
+  if (is_new) known->second = state_->node->script_of(address);
+  return known->second;
 }
 
 Amount MinedChain::arrived(const std::string& address) const {
@@ -299,6 +322,7 @@ std::vector<record::OwnDelay> MinedChain::take_holds() {
 void MinedChain::note_fault(Instant now) {
   const std::lock_guard lock(state_->shared);
   state_->answers.note_fault(now.us);
+  state_->expected_from = now;
 }
 
 judge::WitnessReplies MinedChain::replies() const {

@@ -41,8 +41,10 @@ class MinedChain {
   // Before anything else: lets it start at this block, if the node's chain has it. After an error
   // it starts where it did.
   [[nodiscard]] Status start_at(const ChainPoint& earlier);
-  // `look`: the pause between two readings of the node's blocks and mempool.
-  void mine_steadily(Duration look = milliseconds(100));
+  // The pause between two readings of the node's blocks and mempool grows from `shortest` to
+  // `longest`, until expect_payment() or note_fault(). Each new block comes after a reading.
+  void mine_steadily(Duration shortest = milliseconds(100), Duration longest = milliseconds(100));
+  void expect_payment(Instant now);
   // See ChainNode::script_of(). Any thread.
   [[nodiscard]] Bytes script_of(const std::string& address) const;
   // What stands in blocks for this address. Any thread.

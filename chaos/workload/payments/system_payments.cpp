@@ -45,8 +45,9 @@ namespace {
 constexpr Duration kStatesLimit = seconds(60);
 constexpr Duration kChainLimit = seconds(60);
 constexpr Duration kOrderLook = milliseconds(100);
-constexpr Duration kSequenceLook = milliseconds(30);   // at the node; each cell waits for that
-constexpr Duration kAskAgain = seconds(1);             // about orders that are still open
+constexpr Duration kSequenceLook = milliseconds(30);  // at the node; each cell waits for that
+constexpr Duration kIdleLook = milliseconds(400);  // the same, when nothing has happened for long
+constexpr Duration kAskAgain = seconds(1);         // about orders that are still open
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = milliseconds(1500);
@@ -81,7 +82,8 @@ class SystemPayments final : public Workload,
     orders_->watch_stalls(stalled);
   }
   void begin() override {
-    chain_->mine_steadily(experiment_.sequence ? kSequenceLook : kOrderLook);
+    experiment_.sequence ? chain_->mine_steadily(kSequenceLook, kIdleLook)
+                         : chain_->mine_steadily(kOrderLook, kOrderLook);
     gate_.arm(loop_.now() + kOrderLook);
   }
   Generator& generator() override { return customers_ ? *customers_ : *generator_; }
@@ -345,6 +347,7 @@ void SystemPayments::continue_series() {
 }
 
 void SystemPayments::note_new_order(const Order& order) {
+  chain_->expect_payment(loop_.now());
   if (const Status noted = series_ ? series_->note(order, chain_->start()) : Status{};
       !noted && series_status_)
     series_status_ = noted.error().with_context("the orders were not kept for later runs");
@@ -478,12 +481,14 @@ Outcomes SystemPayments::outcomes() {
 void SystemPayments::record(const record::TapMessage& message) {
   recorder_->message(message);
   broadcasts_.note(message);
+  if (chain_ && !message.txid.empty()) chain_->expect_payment(loop_.now());
   if (answer_hold_) answer_hold_->note(message);
 }
 
 void SystemPayments::recovered() {
   if (answer_hold_) answer_hold_->forget_requests();
   orders_->recovered();
+  chain_->expect_payment(loop_.now());
   // The next fault may come before the next round of questions.
   if (experiment_.sequence && recent_.armed()) {
     next_question_ = no_questions_until_ = loop_.now();
