@@ -103,7 +103,12 @@ double Schedule::cell_s(const Cell& cell) const {
 // end, each copy gets a share of what is left, if that is worth the start of a run.
 double Schedule::load_s() const {
   double open_s = 0;
-  for (const Cell& cell : exploration_.cells) open_s += cell.is_open() ? cell_s(cell) : 0;
+  for (std::size_t i = 0; i < exploration_.cells.size(); ++i) {
+    const Cell& cell = exploration_.cells[i];
+    // The runs under way are half done, on average.
+    if (cell.is_open())
+      open_s += cell_s(cell) * (std::ranges::binary_search(waiting_, i) ? 1 : 0.5);
+  }
   const double overheads = exploration_.runs.size() <= copies_ + 1 ? 1 : kOverheadsInLoad;
   return std::clamp(open_s / copies_, overhead_s_ / 2,
                     std::max(kUsualLoadS, overheads * overhead_s_));
