@@ -100,6 +100,13 @@ class Network(verify_signing_test.Judged):
         run.between(3100, 5700, result="error")
         self.is_open(run, "quorum-unclear-in-cut")
 
+    def test_the_cut_tap_of_a_member_that_is_always_needed_excuses_the_outage(self):
+        run = stalled(cut("link"))
+        run.threshold = len(run.members)
+        self.passes(run)
+        run.between(3000 + FOR_MS, 4500 + FOR_MS, result="error")
+        self.fails(run, "signing-outage")
+
     def test_a_group_that_waits_for_a_member_behind_its_tap_has_shown_no_failover(self):
         run = NetworkRun([cut("link")], outage_ms=5000)
         run.between(3000, 3000 + FOR_MS + 100, result="error")

@@ -460,6 +460,16 @@ class Probes(Judged):
         run.faults.insert(0, fault("m1", 3000, signal="SIGSTOP"))
         self.is_open(run, "no-returned-member-needed")
 
+    def test_in_a_sequence_a_rejoin_probe_tests_the_pause_before_it(self):
+        run = SigningRun([fault("m1", 2500, signal="SIGSTOP"),
+                          fault("m3", 3500, 1000, probe="member-rejoins"),
+                          fault("m2", 5000, 2000, probe="member-rejoins")], outage_ms=400)
+        self.is_open(run, "no-returned-member-needed")
+        run.keys = {"sequence": {}}
+        self.passes(run)
+        run.between(3500, 4600, result="error")
+        self.fails(run, "member-did-not-rejoin")
+
 
 class Slots(Judged):
     def test_a_slot_is_signed_once_across_a_kill(self):

@@ -74,11 +74,13 @@ bool reached_quorum(const SigningJudgement& judged, const Splits& splits, const 
   });
 }
 
-// A member that is cut at one tap, or from some peers, may still be part of a quorum.
+// A member that is cut at one tap, or from some peers, may still be part of a quorum. The tap of a
+// member that every signature needs counts like a relay.
 bool may_have_left_quorum(const SigningJudgement& judged, const judge::FaultRecord& cut) {
   const QuorumPlan& quorum = judged.history.plan().quorum;
-  if (!judged.history.tap_members.contains(cut.victim) && cut.seen.list("peers").empty())
-    return false;
+  const bool is_at_spare_tap =
+      judged.history.tap_members.contains(cut.victim) && quorum.threshold < quorum.parts.size();
+  if (!is_at_spare_tap && cut.seen.list("peers").empty()) return false;
   return std::ranges::any_of(judged.timeline, [&](const Stretch& stretch) {
     return stretch.time.to > cut.sent_us &&
            stretch.time.from < cut.ready_us.value_or(judge::kForever) &&

@@ -177,6 +177,7 @@ std::vector<ProbeRun> fired_probes(const judge::RunRecords& records, const std::
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   std::vector<std::int64_t> evidence_us, idle_us;
+  bool is_exercised = false;
   for (Stretch& stretch : judged.timeline) {
     if (!needs_everyone(history.plan().quorum, stretch)) continue;
     const auto returned = returns_before(history, stretch);
@@ -193,13 +194,17 @@ void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
     } else {
       shown = blame(judged, findings, stretch, returned);
     }
-    if (shown) evidence_us.push_back(stretch.time.from);
+    // In a sequence, a probe tests the fault before it, and that may be a pause.
+    const bool ends_pause =
+        history.experiment.sequence && !returned.empty() && signed_us < stretch.time.to;
+    if (shown || ends_pause) evidence_us.push_back(stretch.time.from);
+    is_exercised = is_exercised || shown;
     if (!restarted) idle_us.push_back(stretch.time.from);
   }
   require_evidence(
       fired_probes(history, "member-rejoins"), evidence_us, idle_us,
       [](const ProbeRun&) { return judge::Finding("no-returned-member-needed"); }, findings);
-  if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"}, "faults");
+  if (!is_exercised) findings.not_exercised({"rejoin-not-probed"}, "faults");
 }
 
 void report_unproven_returns(const SigningJudgement& judged) {
