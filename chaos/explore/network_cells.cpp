@@ -72,13 +72,15 @@ class NetworkPlanner {
   }
 
   // Of the messages that fit: the last effect, else the next one, else the last one before it.
+  // A quorum need not use each member in every operation.
   template <typename Fits>
   [[nodiscard]] const FaultPlace* nearest_message(StepKind kind, Fits fits) const {
     const FaultPlace* out = nullptr;
     for (const FaultPlace& place : places_) {
       const Step& step = *place.step;
       if (step.kind != kind || step.client || !fits(step)) continue;
-      if (!place.is_effect && (place.background || place.polled || step.some_operations)) continue;
+      const bool is_rare = step.some_operations && member_behind(step.via).empty();
+      if (!place.is_effect && (place.background || place.polled || is_rare)) continue;
       const bool has_later = out != nullptr && effect_ != nullptr && out >= effect_;
       if (place.is_effect || out == nullptr || !(out->is_effect || has_later)) out = &place;
     }

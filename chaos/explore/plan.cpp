@@ -314,10 +314,12 @@ class Planner {
     }
     for (const std::string& part : context_.scope.parts) {
       if (!topology_.takes_signals(part)) continue;
-      const auto own = std::find_if(places.rbegin(), places.rend(), [&](const FaultPlace& place) {
-        return is_member(part) && is_round(place) && is_party(*place.step, part);
-      });
-      Situation at = part_at(own == places.rend() ? effect : *own, part);
+      const FaultPlace* own = nullptr;
+      for (const FaultPlace& place : places) {
+        if (!is_member(part) || !is_round(place) || !is_party(*place.step, part)) continue;
+        if (own == nullptr || place.step->irreversible || !own->step->irreversible) own = &place;
+      }
+      Situation at = part_at(own == nullptr ? effect : *own, part);
       at.cut_off = {part};
       offer_absence(at, {part});
     }

@@ -116,6 +116,23 @@ TEST_CASE("each member is killed at each message that it sends or gets") {
   }
 }
 
+TEST_CASE("a member is absent from its share on, although a health check follows that") {
+  Service service(kSigners);
+  service.seen.steps.at(3).irreversible = true;  // the answer of `store` to db.claim
+  const json rules = rules_of(service.plan(), "db.claim.answer.before/SIGSTOP/store/35000ms");
+  CHECK(rules.at(0).at("trigger").at("point") == "db.claim.answer.before");
+}
+
+TEST_CASE("a member that only some operations use is cut off at its tap, and then needed") {
+  Service service(kSigners);
+  for (Step& step : service.seen.steps) step.some_operations = step.via == "db";
+  const auto cuts_tap = [](const Cell& cell) {
+    return !cell.rules.empty() && cell.rules.front().kind == "partition" &&
+           cell.rules.front().target.name == "db" && cell.rules.back().member == "store";
+  };
+  CHECK(std::ranges::count_if(service.plan().cells, cuts_tap) == 1);
+}
+
 TEST_CASE("one answer is lost many times, and less often in a slow service") {
   const auto [effect_ms, times] =
       GENERATE(table<std::uint32_t, std::size_t>({{50, 30}, {100'000, 5}}));
