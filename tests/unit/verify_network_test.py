@@ -101,8 +101,10 @@ class Network(verify_signing_test.Judged):
         self.is_open(run, "quorum-unclear-in-cut")
 
     def test_the_cut_tap_of_a_member_that_is_always_needed_excuses_the_outage(self):
-        run = stalled(cut("link"))
+        run = NetworkRun([cut("link")])
         run.threshold = len(run.members)
+        self.is_open(run, "quorum-unclear-in-cut")
+        run.between(3000, 3000 + FOR_MS, result="error")
         self.passes(run)
         run.between(3000 + FOR_MS, 4500 + FOR_MS, result="error")
         self.fails(run, "signing-outage")

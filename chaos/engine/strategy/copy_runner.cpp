@@ -337,12 +337,13 @@ void CopyRunner::look_at(Copy& copy) {
   CopyRun& run = *copy.run;
   run.beside = std::max(run.beside, runs_in_progress());
   const bool must_end = run.is_cut_short || was_signalled();
+  const bool is_up = !copy.supervisor || !reported_name(*copy.supervisor).empty();
   if (run.process) {
     if (must_end && handles_signals(*run.process)) run.process->terminate();
     take_output(copy, run.process->look());
-  } else if (must_end) {
+  } else if (was_signalled() || (must_end && is_up)) {  // a stack goes on starting
     run.error = Error{ErrorKind::Preflight, "interrupted before its copy had started"};
-  } else if (!copy.supervisor || !reported_name(*copy.supervisor).empty()) {
+  } else if (is_up) {
     start_run(copy);
   }
 }

@@ -16,6 +16,7 @@
 #include "chaos/base/text/masks.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/engine/strategy/planned.h"
+#include "chaos/explore/doubts.h"
 #include "chaos/explore/findings.h"
 #include "chaos/explore/follow_ups.h"
 #include "chaos/explore/programs.h"
@@ -330,7 +331,10 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
   const Result<judge::JudgedRun> judged = judge::judge_folder_records(end.run_dir);
   if (!judged) return judged.error();
   const RunOutcome outcome = outcome_of(workload_, state_, trial.cells, *judged);
-  if (!outcome.interrupted || (state_.ending.empty() && !trial.gives_way))
+  // A stop rule may have stopped it before it was asked to give way.
+  const std::optional<record::Interruption> stopped = interruption_of(end.verdict);
+  const bool ends_call = stopped && !(trial.gives_way && stopped->by == record::Stopper::Signal);
+  if (!stopped || (ends_call && state_.ending.empty()))
     std::cerr << "run " << trial.run + 1 << " ends in " << entry.verdict << ": " << outcome.summary
               << std::endl;
   // Cells that held for one build say nothing about another, so the exploration ends for good.
@@ -342,7 +346,7 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
     rule_out_pass(trial.run, same.error().message, state_);
   }
   if (outcome.verdict == judge::VerdictKind::Fail) return take_failure(trial, outcome);
-  if (outcome.interrupted && !trial.gives_way) stop("a run was stopped: " + outcome.summary);
+  if (ends_call) stop("a run was stopped: " + outcome.summary);
   if (outcome.has_stalled && copies_ != nullptr) copies_->reduce();
   if (is_repetition(trial.purpose)) return {};
   if (trial.purpose == Purpose::Observe && !outcome.interrupted) {

@@ -75,11 +75,13 @@ bool reached_quorum(const SigningJudgement& judged, const Splits& splits, const 
 }
 
 // A member that is cut at one tap, or from some peers, may still be part of a quorum. The tap of a
-// member that every signature needs counts like a relay.
+// member that every signature needs counts like a relay, unless a signature has bypassed it.
 bool may_have_left_quorum(const SigningJudgement& judged, const judge::FaultRecord& cut) {
   const QuorumPlan& quorum = judged.history.plan().quorum;
-  const bool is_at_spare_tap =
-      judged.history.tap_members.contains(cut.victim) && quorum.threshold < quorum.parts.size();
+  const auto signed_us = judged.history.next_signature_us(cut.reaped_us.value_or(cut.sent_us));
+  const bool is_bypassed = signed_us && *signed_us < cut.restarted_us.value_or(judge::kForever);
+  const bool is_at_spare_tap = judged.history.tap_members.contains(cut.victim) &&
+                               (quorum.threshold < quorum.parts.size() || is_bypassed);
   if (!is_at_spare_tap && cut.seen.list("peers").empty()) return false;
   return std::ranges::any_of(judged.timeline, [&](const Stretch& stretch) {
     return stretch.time.to > cut.sent_us &&
