@@ -46,7 +46,7 @@ std::optional<std::uint64_t> rule_named_by(const judge::Finding& finding,
 }
 
 // The cell that the finding names, or else the one in whose turn the harmed operation began, or
-// else the last: a sequence stops at what goes wrong.
+// else the last before the closing cells, which every run has: a sequence stops at what goes wrong.
 std::optional<std::size_t> culprit_of(const RunOutcome& run, const judge::Finding& finding,
                                       const judge::ViolationTimeline* timeline,
                                       const judge::RunRecords& records) {
@@ -59,6 +59,7 @@ std::optional<std::size_t> culprit_of(const RunOutcome& run, const judge::Findin
   std::optional<std::size_t> out;
   for (std::size_t i = 0; i < run.cells.size(); ++i) {
     const CellOutcome& cell = run.cells[i];
+    if (out && cell.is_closing && began_us == INT64_MAX) break;
     if (!cell.victim_names.empty() && (!out || cell.due_us <= began_us)) out = i;
   }
   return out;
@@ -133,6 +134,7 @@ RunOutcome outcome_of(const WorkloadCells& workload, const Exploration& explorat
   std::size_t rules = 0;
   for (const std::size_t i : cells) {
     out.cells.emplace_back().rule = static_cast<std::uint32_t>(rules);
+    out.cells.back().is_closing = exploration.cells[i].tier == Tier::Closing;
     rules += exploration.cells[i].rules.size();
   }
   for (const judge::FaultRecord& fault : run.records->faults) {
@@ -140,9 +142,8 @@ RunOutcome outcome_of(const WorkloadCells& workload, const Exploration& explorat
   }
   // The wait before the closing cells is part of every run, and not of its last cell.
   CellOutcome* previous = nullptr;
-  for (std::size_t i = 0; i < cells.size(); ++i) {
-    CellOutcome& cell = out.cells[i];
-    if (!cell.due_us || exploration.cells[cells[i]].tier == Tier::Closing) continue;
+  for (CellOutcome& cell : out.cells) {
+    if (!cell.due_us || cell.is_closing) continue;
     if (previous != nullptr)
       previous->took_ms = static_cast<double>(*cell.due_us - previous->due_us.value_or(0)) / 1000;
     previous = &cell;

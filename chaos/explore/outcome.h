@@ -22,6 +22,7 @@ struct CellOutcome {
   std::uint64_t fault_id = 0;
   std::optional<std::int64_t> due_us;  // when its turn came
   double took_ms = 0;                  // until the next cell's turn, or until it was over
+  bool is_closing = false;
 };
 
 struct RunOutcome {

@@ -45,10 +45,13 @@ struct ThreeKills {
     Exploration state;
     state.observation = service.seen;
     state.cells.emplace_back().rules.resize(rules_per_cell);
+    state.cells.push_back(Cell(state.cells.front()));
+    if (closes) state.cells.back().tier = Tier::Closing;
+    CellList cells(faults.size() / rules_per_cell, 0);
+    cells.back() = 1;
     const auto records = std::make_shared<FaultRecords>();
     records->faults = faults;
-    return outcome_of(service.workload, state, CellList(faults.size() / rules_per_cell, 0),
-                      {verdict, records, {}});
+    return outcome_of(service.workload, state, cells, {verdict, records, {}});
   }
   [[nodiscard]] RunOutcome with_doubts(std::vector<Finding> doubts) {
     verdict.findings.inconclusive = std::move(doubts);
@@ -58,6 +61,7 @@ struct ThreeKills {
   Service service;
   std::vector<judge::FaultRecord> faults;
   judge::Verdict verdict;
+  bool closes = false;  // the last cell is a closing one
 };
 
 }  // namespace
@@ -136,6 +140,13 @@ TEST_CASE("a run is sound if its only doubts are about single faults") {
   CHECK_FALSE(run.with_doubts({"fault-not-proven", "floor-completed"}).is_sound);
   run.verdict.claims = {judge::Claim::open("records-complete", {"record-of-no-process"})};
   CHECK_FALSE(run.with_doubts({Finding("fault-not-proven")}).is_sound);
+}
+
+TEST_CASE("a violation without a time is not blamed on a closing cell") {
+  ThreeKills run;
+  run.closes = GENERATE(false, true);
+  run.fail(Finding("balance-too-high"));
+  CHECK(run.outcome().culprit == (run.closes ? 1U : 2U));
 }
 
 TEST_CASE("only a doubt that is known to be harmless is forgotten") {

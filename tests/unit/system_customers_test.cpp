@@ -103,6 +103,25 @@ TEST_CASE("a customer's balance must fall by each payment once") {
   CHECK(one.balances("50000") == "violated funds-still-held");
 }
 
+TEST_CASE("a stall excuses a wrong balance only until the service has paid five later orders") {
+  CustomerCase one;
+  one.paid(20'000).plan.settles_within_s = 5;
+  judge::Events events;
+  events.stalls = {{"cpu", 0, 60 * kSecondUs, 60 * kSecondUs}};
+  one.payments.deadlines = judge::Deadlines(events);
+  const bool is_corrected = GENERATE(false, true);
+  if (is_corrected) one.interim = {{"ann", 50 * kSecondUs, {.balance = Balance{100'000, 0}}}};
+  const char* const closing = is_corrected ? "80000" : "100000";
+  for (std::int64_t second = 10; second < 20; second += 2) {
+    CHECK(one.balances(closing) == "open balance-while-stalled");
+    one.paid(1'000).payments.orders.back().customer = "bob";
+    one.payments.attempts.back().sent_us = second * kSecondUs;
+    one.payments.node->arrivals[one.payments.orders.back().id] = {0, (second + 1) * kSecondUs};
+  }
+  CHECK(one.balances(closing) ==
+        (is_corrected ? "violated balance-high-meanwhile" : "violated balance-too-high"));
+}
+
 TEST_CASE("a customer's fees may vary, but not by a whole order") {
   CustomerCase one;
   one.paid(20'001).plan.fee = {{100, 150}, 25};  // 50.0025 sat

@@ -3,7 +3,6 @@
 // A local copy serves one run. It starts from the data and the series of the base: the first copy
 // whose run has begun its load. A copy of a stack starts from the user's data, and serves runs for
 // as long as they pass.
-//
 // Invariants: only one run is in progress until there is a base, because its run verifies the test
 // key. A run starts only when the one before it has begun its load or ended, so no two systems
 // start at once, and the audit log has every run in progress. Each run obeys governance and the

@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/judge/progress.h"
 #include "chaos/workload/payments/judge/earlier_orders.h"
+#include "chaos/workload/payments/judge/payment_clock.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -97,11 +99,24 @@ DueDebit due_debit(const ChargedOrders& orders) {
   return out;
 }
 
+// The time in which a balance must follow an order.
+struct Settling {
+  const Payments& payments;
+  std::int64_t within_us = 0;
+  std::vector<judge::Interval> paid = paid_orders(payments);
+
+  // Whether a stall can explain a wrong balance at the end of `time`, which begins with the order.
+  [[nodiscard]] bool is_excused(const judge::Interval& time) const {
+    return payments.deadlines.is_in_doubt({time, time.to - time.from - within_us}) &&
+           !judge::shows_progress(paid, {time.from + within_us, time.to}, within_us);
+  }
+};
+
 class BalanceCheck {
  public:
-  BalanceCheck(const Payments& payments, const CustomerPlan& plan, const OpeningLine& opening,
-               const ClosingLine& closing, const ChargedOrders& orders)
-      : payments_(payments), plan_(plan), opening_(opening), closing_(closing), orders_(orders) {}
+  BalanceCheck(const Settling& settling, const OpeningLine& opening, const ClosingLine& closing,
+               const ChargedOrders& orders)
+      : settling_(settling), opening_(opening), closing_(closing), orders_(orders) {}
 
   [[nodiscard]] Claim claim() const {
     if (due_.unended != nullptr) {
@@ -109,15 +124,12 @@ class BalanceCheck {
           kBalancesClaim,
           Finding("balance-order-open", {{"customer", id()}, {"order", due_.unended->order->id}}));
     }
-    const std::int64_t spare_us =
-        closing_.asked_us - due_.ended_us - std::int64_t{plan_.settles_within_s} * 1'000'000;
-    if (due_.ended_us > 0 && spare_us < 0)
+    if (due_.ended_us > 0 && closing_.asked_us < due_.ended_us + settling_.within_us)
       return Claim::open(kBalancesClaim, Finding("balance-read-early", {{"customer", id()}}));
     if (const std::optional<Finding> wrong = mismatch()) {
       if (opening_.unsettled)
         return Claim::open(kBalancesClaim, Finding("balance-began-unsettled").because(*wrong));
-      if (due_.ended_us > 0 &&
-          payments_.deadlines.is_in_doubt({{due_.ended_us, closing_.asked_us}, spare_us}))
+      if (due_.ended_us > 0 && settling_.is_excused({due_.ended_us, closing_.asked_us}))
         return Claim::open(kBalancesClaim, Finding("balance-while-stalled").because(*wrong));
       return Claim::violated(kBalancesClaim, *wrong);
     }
@@ -171,8 +183,8 @@ class BalanceCheck {
     return out;
   }
 
-  const Payments& payments_;
-  const CustomerPlan& plan_;
+  const Settling& settling_;
+  const Payments& payments_ = settling_.payments;
   const OpeningLine& opening_;
   const ClosingLine& closing_;
   const ChargedOrders& orders_;
@@ -191,28 +203,27 @@ std::vector<const ChargedOrder*> lasting_payments(const ChargedOrders& orders,
 }
 
 // A refund that is debited again later can be withdrawn meanwhile.
-Claim interim_claim(const Payments& payments, const CustomerPlan& plan, const OpeningLine& opening,
+Claim interim_claim(const Settling& settling, const OpeningLine& opening,
                     const std::vector<const ChargedOrder*>& paid,
                     const std::vector<ClosingLine>& readings) {
   Claim out = Claim::shown(kBalancesClaim, 0);
   if (!opening.reading.balance || opening.unsettled) return out;
   const Balance& before = *opening.reading.balance;
-  const std::int64_t settle_us = std::int64_t{plan.settles_within_s} * 1'000'000;
   Amount spent;
   std::size_t due = 0;
   for (const ClosingLine& line : readings) {
-    for (; due < paid.size() && paid[due]->ended_us + settle_us <= line.asked_us; ++due)
+    for (; due < paid.size() && paid[due]->ended_us + settling.within_us <= line.asked_us; ++due)
       spent += paid[due]->charge.least;
     const Balance now = line.reading.balance.value_or(Balance{});
     if (due == 0 || now.credit + before.debt + spent <= before.credit + now.debt) continue;
     const ChargedOrder& last = *paid[due - 1];
-    const Finding wrong("balance-high-meanwhile", {{"customer", opening.id},
-                                                   {"opening", before.text()},
-                                                   {"balance", now.text()},
-                                                   {"spent", payments.chain.in_words(spent)},
-                                                   {"order", last.order->id}});
-    const judge::Interval since{last.ended_us, line.asked_us};
-    if (!payments.deadlines.is_in_doubt({since, since.to - since.from - settle_us}))
+    const Finding wrong("balance-high-meanwhile",
+                        {{"customer", opening.id},
+                         {"opening", before.text()},
+                         {"balance", now.text()},
+                         {"spent", settling.payments.chain.in_words(spent)},
+                         {"order", last.order->id}});
+    if (!settling.is_excused({last.ended_us, line.asked_us}))
       return Claim::violated(kBalancesClaim, wrong);
     out = Claim::open(kBalancesClaim, Finding("balance-while-stalled").because(wrong));
   }
@@ -299,14 +310,15 @@ CustomerAccount judge_customers(const Payments& payments, const CustomerRecords&
   if (payments.node) {
     for (const auto& [order, lapses] : payments.node->lapses) taken_back.insert(order);
   }
+  const Settling settling{payments, std::int64_t{plan.settles_within_s} * 1'000'000};
   bool has_race = false;
   for (const auto& [id, opening] : records.openings) {
     const ChargedOrders& own = orders[id];
     const std::optional<Finding> why = why_unread(opening, records);
     Claim claim = why ? Claim::open(kBalancesClaim, *why)
-                      : BalanceCheck(payments, plan, opening, records.closings.at(id), own).claim();
+                      : BalanceCheck(settling, opening, records.closings.at(id), own).claim();
     if (claim.violation_count == 0 && records.interim.contains(id))
-      claim.add(interim_claim(payments, plan, opening, lasting_payments(own, taken_back),
+      claim.add(interim_claim(settling, opening, lasting_payments(own, taken_back),
                               records.interim.at(id)));
     out.balances.add(claim_between_runs(opening));
     out.balances.add(std::move(claim));

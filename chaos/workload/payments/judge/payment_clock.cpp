@@ -32,6 +32,16 @@ std::vector<judge::Interval> unpaid_rows(const std::vector<judge::Interval>& unp
   return out;
 }
 
+std::int64_t next_fault_us(const Payments& payments, std::int64_t after_us) {
+  std::int64_t out = payments.end_us;
+  for (const JudgedFault& fault : payments.faults) {
+    if (fault.fired && fault.at_us > after_us) out = std::min(out, fault.at_us);
+  }
+  return out;
+}
+
+}  // namespace
+
 std::vector<judge::Interval> paid_orders(const Payments& payments) {
   if (!payments.node) return {};
   std::map<std::string, std::int64_t> sent_us;
@@ -46,16 +56,6 @@ std::vector<judge::Interval> paid_orders(const Payments& payments) {
   std::ranges::sort(out, {}, &judge::Interval::from);
   return out;
 }
-
-std::int64_t next_fault_us(const Payments& payments, std::int64_t after_us) {
-  std::int64_t out = payments.end_us;
-  for (const JudgedFault& fault : payments.faults) {
-    if (fault.fired && fault.at_us > after_us) out = std::min(out, fault.at_us);
-  }
-  return out;
-}
-
-}  // namespace
 
 bool ends_with_hold(const judge::Interval& wait, const MiningHold& hold) {
   return wait.from < hold.until_us && hold.until_us <= wait.to &&

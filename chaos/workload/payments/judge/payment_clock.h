@@ -43,6 +43,9 @@ class PaymentOutages {
   judge::FirstSuccess first_payment_;
 };
 
+// From the first request of each paid order until its payment was seen, in the order of requests.
+[[nodiscard]] std::vector<judge::Interval> paid_orders(const Payments& payments);
+
 class PaymentClock {
  public:
   // `payments` must outlive it.
