@@ -67,6 +67,10 @@ void arrange(const WorkloadCells& workload, const Exploration& exploration, Cell
 
 }  // namespace
 
+bool needs_idle_machine(const Cell& cell) {
+  return cell.result.status == record::CellStatus::Unproven && cell.attempts + 1 == kMostAttempts;
+}
+
 Schedule::Schedule(const Exploration& exploration, const WorkloadCells& workload,
                    std::uint32_t copies)
     : exploration_(exploration), workload_(workload), copies_(std::max(copies, 1U)) {

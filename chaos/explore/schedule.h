@@ -12,6 +12,9 @@
 
 namespace roulette::chaos::explore {
 
+// The last attempt of a cell that is in doubt: no other run may then stall the machine.
+[[nodiscard]] bool needs_idle_machine(const Cell& cell);
+
 class Schedule {
  public:
   // `copies`: how many runs go on at once. The arguments must outlive it.

@@ -2,6 +2,7 @@
 #include "chaos/judge/progress.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace roulette::chaos::judge {
 
@@ -15,6 +16,19 @@ bool shows_progress(const std::vector<Interval>& results, Interval overrun,
     overrun.from = next_us;
   }
   return false;
+}
+
+bool answers_in_vain(const std::vector<Exchange>& exchanges, Interval overrun,
+                     std::int64_t allowed_us) {
+  std::vector<Interval> row;
+  for (const auto& [time, is_futile] : exchanges) {
+    if (time.from >= overrun.to) break;
+    if (is_futile && time.to - time.from <= allowed_us / kProgressSteps)
+      row.push_back(time);
+    else if (shows_progress(std::exchange(row, {}), {overrun.from, time.from}, allowed_us))
+      return true;
+  }
+  return shows_progress(row, overrun, allowed_us);
 }
 
 }  // namespace roulette::chaos::judge

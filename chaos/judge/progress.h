@@ -18,4 +18,15 @@ inline constexpr std::int64_t kProgressSteps = 5;
 [[nodiscard]] bool shows_progress(const std::vector<Interval>& results, Interval overrun,
                                   std::int64_t allowed_us);
 
+struct Exchange {
+  Interval time;           // from a request to its answer
+  bool is_futile = false;  // the system answered, and did not do its work
+};
+
+// `exchanges`: in the order of the requests. True if an unbroken row of futile exchanges shows
+// progress, each within one step of `allowed_us`. One slow answer breaks the row, because one part
+// may answer promptly while another part is starved.
+[[nodiscard]] bool answers_in_vain(const std::vector<Exchange>& exchanges, Interval overrun,
+                                   std::int64_t allowed_us);
+
 }  // namespace roulette::chaos::judge

@@ -153,6 +153,18 @@ class Explorations(Copied):
         for backwards in (self.out / "signed").read_text().split():
             self.assertNotIn(backwards[::-1][64:].encode(), kept)
 
+    def test_a_stop_rule_ends_the_call_although_its_run_has_failed(self):
+        """After a restart, the signer rejects every request."""
+        (self.folder / "signer.py").write_text(SIGNER.replace(
+            'open(sys.argv[4], "w").close()',
+            'restarted = os.path.exists(sys.argv[4])\nopen(sys.argv[4], "w").close()').replace(
+            "def sign(request):", "def sign(request):\n    if restarted: raise ValueError()"))
+        self.keys["system"]["signing"]["objectives"]["outage_ms"] = 2000
+        self.keys["stop"] = [{"metric": "error_rate", "above": 0.1, "for_ms": 7000}]
+        self.expect(1, *self.command(copies=1))
+        self.assertIn("stop condition: error_rate", self.stated()["ending"])
+        self.assertNotIn("repeat", [run["purpose"] for run in self.stated()["runs"]])
+
     def test_data_around_a_shared_folder_is_refused(self):
         self.out = self.folder / "data/out"
         self.assertIn("all copies write to", self.expect(64, *self.command()))

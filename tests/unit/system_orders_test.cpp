@@ -225,6 +225,20 @@ TEST_CASE("a stall does not excuse an order while later ones are paid for a seco
     for (int second = 6; second < 20; ++second) story.pay(story.ask(second * 1000), 21'000);
     expect({});
   }
+  SECTION("the service accepts orders, and pays none") {
+    for (int second = 6; second <= 10; ++second) story.ask(second * 1000);
+    SECTION("promptly") {
+      CHECK(story.judged().states.at(1) == OrderState::Wrong);
+    }
+    SECTION("one of them slowly") {
+      story.payments.attempts.at(4).ended_us += 900 * kMs;
+      expect({});
+    }
+    SECTION("while the run holds blocks") {
+      story.hold_blocks(7'500, 8'500);
+      expect({});
+    }
+  }
   SECTION("disowned") {
     story.payments.node->forgotten = {order.id};
     const Order later = story.ask(3'000);

@@ -152,7 +152,7 @@ TEST_CASE("while stalls excuse an overdue order, the run sends later ones") {
       GENERATE(table<int, bool, bool, int, int>({{0, true, false, 0, 71},
                                                  {100, true, false, 6, 128},
                                                  {100, true, true, 1, 63},
-                                                 {100, false, false, 1, 133}}));
+                                                 {100, false, false, 6, 128}}));
   stalled = stalled + seconds(stalled_s);
   run.disowns = disowns;
   int waited = 0;

@@ -341,7 +341,7 @@ void CopyRunner::look_at(Copy& copy) {
   if (run.process) {
     if (must_end && handles_signals(*run.process)) run.process->terminate();
     take_output(copy, run.process->look());
-  } else if (was_signalled() || (must_end && is_up)) {  // a stack goes on starting
+  } else if (was_signalled() || (must_end && is_up)) {  // a stack first finishes its start
     run.error = Error{ErrorKind::Preflight, "interrupted before its copy had started"};
   } else if (is_up) {
     start_run(copy);

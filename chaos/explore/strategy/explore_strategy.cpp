@@ -209,6 +209,13 @@ std::optional<Trial> ExploreStrategy::choose(double approved_s) {
     return end(std::ranges::any_of(state_.cells, waits) ? "no run can get past a closing cell"
                                                         : "every cell was tried");
   }
+  const auto is_alone = [this](const auto& one) {
+    return one.second.purpose == Purpose::Cells &&
+           needs_idle_machine(state_.cells[one.second.cells.front()]);
+  };
+  if (std::ranges::any_of(under_way_, is_alone) ||
+      (!under_way_.empty() && needs_idle_machine(state_.cells[cells.front()])))
+    return std::nullopt;
   const double first_s = times.cell_s(state_.cells[cells.front()]);
   const double load_s = std::max(std::min(fits_s, kSpareLoad * times.load_s()), first_s) + kLeadS;
   const bool is_one = cells.size() == closing_cells(state_).size() + 1;
@@ -345,8 +352,11 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
     stop(same.error().message);
     rule_out_pass(trial.run, same.error().message, state_);
   }
-  if (outcome.verdict == judge::VerdictKind::Fail) return take_failure(trial, outcome);
-  if (ends_call) stop("a run was stopped: " + outcome.summary);
+  // A workload that cannot go on is part of a failure, and no reason not to repeat that failure.
+  const bool has_failed = outcome.verdict == judge::VerdictKind::Fail;
+  if (ends_call && !(has_failed && stopped->by == record::Stopper::Workload))
+    stop("a run was stopped: " + (has_failed ? stopped->why : outcome.summary));
+  if (has_failed) return take_failure(trial, outcome);
   if (outcome.has_stalled && copies_ != nullptr) copies_->reduce();
   if (is_repetition(trial.purpose)) return {};
   if (trial.purpose == Purpose::Observe && !outcome.interrupted) {
@@ -375,7 +385,8 @@ Status ExploreStrategy::take_failure(const Trial& trial, const RunOutcome& outco
     std::cerr << "\nFinding " << state_.findings.size() << ": "
               << unmasked(view::explanation_of(state_, found)) << "\n";
     for (const std::string& cell : view::sentences_of(state_, found.cells))
-      std::cerr << "The likeliest cause, which is now repeated: " << cell << std::endl;
+      std::cerr << "The likeliest cause" << (state_.ending.empty() ? ", which is now repeated" : "")
+                << ": " << cell << std::endl;
     make_room_for_repetitions();
     return {};
   }

@@ -165,15 +165,19 @@ const Order* OpenOrders::excused_order(const std::vector<Order>& open) const {
   return found == open.end() ? nullptr : &*found;
 }
 
-// One at a time, and as far apart as judge::shows_progress() needs them.
+// As far apart as judge::shows_progress() needs them. Once the service pays them, each waits for
+// the payment of the one before.
 void OpenOrders::follow_later_orders(const Order& overdue, Look& look) {
   const std::vector<Order>& asked = view_.asked();
   if (!first_later_) first_later_ = asked.size();
   const auto later = std::span(asked).subspan(*first_later_);
-  const std::int64_t needed = view_.is_disowned(overdue) ? 1 : kLaterPayments;
-  look.over = std::ranges::count_if(later, view_.in_block) >= needed;
+  const std::int64_t paid = std::ranges::count_if(later, view_.in_block);
+  if (paid == 0) unpaid_later_ = std::ssize(later);
+  const std::int64_t overlapping = std::max<std::int64_t>(unpaid_later_ - 1, 0);
+  const std::int64_t needed = view_.is_disowned(overdue) ? 1 : kLaterPayments + overlapping;
+  look.over = paid >= needed || unpaid_later_ >= kLaterPayments;
   const bool is_owed =
-      !later.empty() && look.open.back().id == later.back().id && !view_.in_block(later.back());
+      paid > 0 && look.open.back().id == later.back().id && !view_.in_block(later.back());
   look.wants_order =
       !look.over && !is_owed && view_.now() >= next_later_ && std::ssize(later) < kMostLaterOrders;
   if (look.wants_order)

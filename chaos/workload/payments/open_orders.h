@@ -34,7 +34,7 @@ class OpenOrders {
   // See Workload::watch_stalls(). While stalls explain an overdue order, look() then wants the
   // later orders by which the judge can tell a lost order from a late one.
   void watch_stalls(std::function<Duration()> stalled);
-  // Each one gets its time, also after the load.
+  // Its deadline begins now, also after the load.
   void accepted(const Order& order);
   // A part is back, or a message was lost.
   void recovered();
@@ -96,6 +96,7 @@ class OpenOrders {
   std::optional<Instant> began_, first_accepted_, waits_since_, last_recovery_, last_closed_;
   std::map<std::string, Instant> accepted_at_;
   std::optional<std::size_t> first_later_;  // of View::asked: the first that look() has wanted
+  std::int64_t unpaid_later_ = 0;           // how many of them were sent before any was paid
   Instant next_later_;
   std::size_t watched_ = SIZE_MAX;  // of View::asked; `last_closed_` is about these
   bool paid_ = false, watches_late_ = true;

@@ -470,7 +470,7 @@ Outcomes SystemPayments::outcomes() {
   Outcomes out = outcomes_->look();
   out.admits_fault = out.admits_fault && faults_allowed_;
   out.held = hold_->active();
-  // Its deadline runs, so the time of its payment must be known closely.
+  // An unpaid order has a deadline, so the time of its payment must be known closely.
   if (!out.unfinished.empty() && !out.held) chain_->expect_payment(loop_.now());
   if (!overdrafts_ || !out.violation.empty()) return out;
   for (const auto& [first, second] : overdrafts_->pairs()) {

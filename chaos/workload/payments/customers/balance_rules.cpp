@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "chaos/judge/progress.h"
 #include "chaos/workload/payments/judge/earlier_orders.h"
 #include "chaos/workload/payments/judge/payment_clock.h"
 
@@ -103,12 +102,11 @@ DueDebit due_debit(const ChargedOrders& orders) {
 struct Settling {
   const Payments& payments;
   std::int64_t within_us = 0;
-  std::vector<judge::Interval> paid = paid_orders(payments);
+  PaymentClock clock{payments};
 
   // Whether a stall can explain a wrong balance at the end of `time`, which begins with the order.
   [[nodiscard]] bool is_excused(const judge::Interval& time) const {
-    return payments.deadlines.is_in_doubt({time, time.to - time.from - within_us}) &&
-           !judge::shows_progress(paid, {time.from + within_us, time.to}, within_us);
+    return clock.is_excused({time, time.to - time.from - within_us}, within_us);
   }
 };
 

@@ -89,7 +89,8 @@ bool is_overdue(const PaymentFacts& facts, const OrderFacts& order, std::vector<
     doubts.push_back({"unpaid-before-deadline", {{"order", id}, {"left_ms", -overrun_us / 1000}}});
   else if (!facts.has_worked && order.other_assets.empty())
     doubts.push_back({"does-not-work-yet", {{"count", 1}}});
-  else if (facts.clock.is_excused(owed, *allowed_us) && !is_disowned(facts, order))
+  else if (facts.clock.is_excused({owed, overrun_us}, *allowed_us) && !is_disowned(facts, order) &&
+           !facts.clock.has_stopped_paying(owed.to - overrun_us, *allowed_us))
     doubts.push_back({"unpaid-while-stalled", {{"count", 1}, {"order", id}}});
   else
     return true;

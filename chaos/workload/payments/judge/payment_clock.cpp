@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "chaos/judge/latency.h"
-#include "chaos/judge/progress.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -40,8 +39,7 @@ std::int64_t next_fault_us(const Payments& payments, std::int64_t after_us) {
   return out;
 }
 
-}  // namespace
-
+// From the first request of each paid order until its payment was seen, in the order of requests.
 std::vector<judge::Interval> paid_orders(const Payments& payments) {
   if (!payments.node) return {};
   std::map<std::string, std::int64_t> sent_us;
@@ -56,6 +54,8 @@ std::vector<judge::Interval> paid_orders(const Payments& payments) {
   std::ranges::sort(out, {}, &judge::Interval::from);
   return out;
 }
+
+}  // namespace
 
 bool ends_with_hold(const judge::Interval& wait, const MiningHold& hold) {
   return wait.from < hold.until_us && hold.until_us <= wait.to &&
@@ -146,6 +146,20 @@ PaymentClock::PaymentClock(const Payments& payments)
     from_us = std::max(from_us, outage.to);
   }
   fault_free_.push_back({from_us, judge::kForever});
+  std::int64_t last_paid_us = 0;
+  for (const judge::Interval& paid : paid_) last_paid_us = std::max(last_paid_us, paid.to);
+  for (const Attempt& one : payments.attempts) {
+    if (one.sent_us >= last_paid_us)
+      exchanges_.push_back({{one.sent_us, one.ended_us}, one.outcome == AttemptOutcome::Accepted});
+  }
+  std::ranges::sort(exchanges_, {}, [](const judge::Exchange& one) { return one.time.from; });
+  // A service may be unable to pay during a hold.
+  for (std::size_t i = 0; i < exchanges_.size(); ++i) {
+    const judge::Interval until_next{exchanges_[i].time.from, i + 1 < exchanges_.size()
+                                                                  ? exchanges_[i + 1].time.from
+                                                                  : payments.end_us};
+    if (counted_us(until_next) < until_next.to - until_next.from) exchanges_[i].is_futile = false;
+  }
 }
 
 // The events also list the short holds around a message. Records of earlier releases lack them.
@@ -176,9 +190,14 @@ std::int64_t PaymentClock::deadline_us(judge::Interval time, std::int64_t allowe
   return time.to;
 }
 
-bool PaymentClock::is_excused(const judge::Interval& owed, std::int64_t allowed_us) const {
-  return payments_.deadlines.is_in_doubt({owed, counted_us(owed) - allowed_us}) &&
-         !judge::shows_progress(paid_, {deadline_us(owed, allowed_us), owed.to}, allowed_us);
+bool PaymentClock::is_excused(const judge::MissedDeadline& missed, std::int64_t allowed_us) const {
+  const judge::Interval overrun{missed.time.to - missed.overrun_us, missed.time.to};
+  return payments_.deadlines.is_in_doubt(missed) &&
+         !judge::shows_progress(paid_, overrun, allowed_us);
+}
+
+bool PaymentClock::has_stopped_paying(std::int64_t from_us, std::int64_t allowed_us) const {
+  return judge::answers_in_vain(exchanges_, {from_us, payments_.end_us}, allowed_us);
 }
 
 PaymentClock::Wait PaymentClock::wait(const judge::Interval& owed, std::int64_t allowed_us) const {
@@ -188,7 +207,8 @@ PaymentClock::Wait PaymentClock::wait(const judge::Interval& owed, std::int64_t 
     if (time.from > time.to) break;
     const std::int64_t waited_us = counted_us(time);
     out.longest_us = std::max(out.longest_us, waited_us);
-    if (waited_us > allowed_us && !is_excused(time, allowed_us)) out.overdue = true;
+    if (waited_us > allowed_us && !is_excused({time, waited_us - allowed_us}, allowed_us))
+      out.overdue = true;
   }
   return out;
 }

@@ -9,6 +9,7 @@
 
 #include "chaos/judge/outages.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/judge/progress.h"
 #include "chaos/workload/payments/judge/payment_records.h"
 
 namespace roulette::chaos::workload::payments {
@@ -43,9 +44,6 @@ class PaymentOutages {
   judge::FirstSuccess first_payment_;
 };
 
-// From the first request of each paid order until its payment was seen, in the order of requests.
-[[nodiscard]] std::vector<judge::Interval> paid_orders(const Payments& payments);
-
 class PaymentClock {
  public:
   // `payments` must outlive it.
@@ -58,9 +56,12 @@ class PaymentClock {
   // When so much of that time was counted. Its end, if it is too short.
   [[nodiscard]] std::int64_t deadline_us(judge::Interval time, std::int64_t allowed_us) const;
 
-  // Whether a stall can explain that an order stayed unpaid for all of that time without a fault.
-  // It cannot if the service went on paying later orders (chaos/judge/progress.h).
-  [[nodiscard]] bool is_excused(const judge::Interval& owed, std::int64_t allowed_us) const;
+  // Whether a stall can explain that overrun. It cannot if the service went on paying later orders
+  // (chaos/judge/progress.h).
+  [[nodiscard]] bool is_excused(const judge::MissedDeadline& missed, std::int64_t allowed_us) const;
+  // Whether the service promptly accepted orders for `allowed_us` after that time, and never paid
+  // anything again.
+  [[nodiscard]] bool has_stopped_paying(std::int64_t from_us, std::int64_t allowed_us) const;
 
   struct Wait {
     std::int64_t longest_us = 0;  // between two faults, as counted_us() has it
@@ -73,6 +74,7 @@ class PaymentClock {
   const Payments& payments_;
   std::vector<judge::Interval> fault_free_;  // in order
   std::vector<judge::Interval> paid_;  // in order: from an order's first request to its payment
+  std::vector<judge::Exchange> exchanges_;  // in order: the requests after the last payment
 };
 
 }  // namespace roulette::chaos::workload::payments

@@ -318,23 +318,15 @@ void check_served(const SigningJudgement& judged, const std::vector<judge::Inter
          {{"count", load.failed + heartbeats.failed}, {"of", load.all + heartbeats.all}}});
 }
 
-// Whether the signer went on answering every request promptly, with an error. One slow request
-// undoes that: a standby also answers promptly while the active member is starved.
+// Whether the signer went on answering every request promptly, with an error.
 bool kept_failing(const SigningJudgement& judged, const judge::Interval& overrun) {
-  const SigningHistory& history = judged.history;
-  const std::int64_t limit_us = history.outage_limit_us();
-  std::vector<judge::Interval> errors;
-  for (const SignRequest& request : history.sent_in(overrun)) {
-    if (!reached_signer(judged, request, overrun.to)) continue;
-    const bool is_prompt =
-        request.answered_us - request.invoked_us <= limit_us / judge::kProgressSteps;
-    if (request.answered && is_prompt && !request.valid && !request.load_percent)
-      errors.push_back({request.invoked_us, request.answered_us});
-    else if (judge::shows_progress(std::exchange(errors, {}), {overrun.from, request.invoked_us},
-                                   limit_us))
-      return true;
+  std::vector<judge::Exchange> exchanges;
+  for (const SignRequest& request : judged.history.sent_in(overrun)) {
+    if (reached_signer(judged, request, overrun.to))
+      exchanges.push_back({{request.invoked_us, request.answered_us},
+                           request.answered && !request.valid && !request.load_percent});
   }
-  return judge::shows_progress(errors, overrun, limit_us);
+  return judge::answers_in_vain(exchanges, overrun, judged.history.outage_limit_us());
 }
 
 // An outage that the objective does not count is still reported.

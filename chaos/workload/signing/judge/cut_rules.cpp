@@ -80,9 +80,9 @@ bool may_have_left_quorum(const SigningJudgement& judged, const judge::FaultReco
   const QuorumPlan& quorum = judged.history.plan().quorum;
   const auto signed_us = judged.history.next_signature_us(cut.reaped_us.value_or(cut.sent_us));
   const bool is_bypassed = signed_us && *signed_us < cut.restarted_us.value_or(judge::kForever);
-  const bool is_at_spare_tap = judged.history.tap_members.contains(cut.victim) &&
-                               (quorum.threshold < quorum.parts.size() || is_bypassed);
-  if (!is_at_spare_tap && cut.seen.list("peers").empty()) return false;
+  const bool cuts_member_at_tap = judged.history.tap_members.contains(cut.victim) &&
+                                  (quorum.threshold < quorum.parts.size() || is_bypassed);
+  if (!cuts_member_at_tap && cut.seen.list("peers").empty()) return false;
   return std::ranges::any_of(judged.timeline, [&](const Stretch& stretch) {
     return stretch.time.to > cut.sent_us &&
            stretch.time.from < cut.ready_us.value_or(judge::kForever) &&
