@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "chaos/judge/stall_doubt.h"
+#include "chaos/record/undelivered_request.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -29,6 +30,12 @@ constexpr std::string_view kUnfinishedDoubts[] = {
 // Their causes decide.
 constexpr std::string_view kSummaryDoubts[] = {"required-inconclusive"};
 
+// The system has met a timeout of its own. A shorter hold makes up for it: see shorter_holds().
+bool is_undelivered(const judge::Finding& doubt, const std::string& prefix = "") {
+  return doubt.code == "run-problem" && doubt.text_argument("problem").find(
+                                            prefix + record::kUndeliveredCode) != std::string::npos;
+}
+
 bool is_summary(const WorkloadCells& workload, const judge::Finding& doubt) {
   return !doubt.causes.empty() && (std::ranges::count(kSummaryDoubts, doubt.code) > 0 ||
                                    lists(workload.summary_doubts, doubt.code));
@@ -46,7 +53,7 @@ const judge::Finding* first_lasting(const WorkloadCells& workload,
     if (is_summary(workload, doubt)) {
       if (const judge::Finding* cause = first_lasting(workload, doubt.causes, stopped))
         return cause;
-    } else if (std::ranges::count(kHarmlessDoubts, doubt.code) == 0 &&
+    } else if (std::ranges::count(kHarmlessDoubts, doubt.code) == 0 && !is_undelivered(doubt) &&
                !lists(workload.harmless_doubts, doubt.code) &&
                !(stopped && is_unfinished(workload, doubt))) {
       return &doubt;
@@ -68,11 +75,17 @@ std::vector<judge::Finding> all_doubts(const judge::Verdict& verdict) {
 bool is_sound(const judge::Verdict& verdict) {
   const auto is_about_one_fault = [](const judge::Finding& doubt) {
     return doubt.code == "fault-not-proven" || doubt.code == "fault-not-fired" ||
-           doubt.code == "point-never-occurred";
+           doubt.code == "point-never-occurred" || is_undelivered(doubt);
   };
   return verdict.today() == judge::VerdictKind::Pass ||
          (verdict.today() == judge::VerdictKind::Inconclusive &&
           std::ranges::all_of(all_doubts(verdict), is_about_one_fault));
+}
+
+bool has_undelivered_request(const judge::Verdict& verdict, const std::string& tap) {
+  return std::ranges::any_of(all_doubts(verdict), [&tap](const judge::Finding& doubt) {
+    return is_undelivered(doubt, "tap " + tap + ": ");
+  });
 }
 
 bool has_stalled(const judge::Verdict& verdict) {

@@ -13,8 +13,10 @@
 namespace roulette::chaos::explore {
 
 // Whether its proven cells count: it has passed, or its only doubts are about faults that are not
-// proven.
+// proven, or about held requests that never arrived.
 [[nodiscard]] bool is_sound(const judge::Verdict& verdict);
+// Whether the server behind that tap closed the connection of a held request.
+[[nodiscard]] bool has_undelivered_request(const judge::Verdict& verdict, const std::string& tap);
 // Whether a doubt exists only because the machine stalled.
 [[nodiscard]] bool has_stalled(const judge::Verdict& verdict);
 

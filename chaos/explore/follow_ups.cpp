@@ -6,23 +6,33 @@
 #include <utility>
 
 #include "chaos/experiment/part_plan.h"
+#include "chaos/experiment/tap_plan.h"
 #include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
+#include "chaos/explore/doubts.h"
 #include "chaos/explore/idle_taps.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/observe/provoked.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::size_t kMostProvokingRules = 2;
 constexpr std::ptrdiff_t kMostProvokers = 8;  // that are tried for one call
+constexpr std::uint32_t kShortestHoldMs = 1000;
 
 bool end_alike(const Cell& one, const Cell& other) {
   if (other.rules.empty()) return false;
   const CellRule &last = one.rules.back(), &its = other.rules.back();
   return its.during_recovery && last.kind == its.kind && last.trigger == its.trigger;
+}
+
+bool holds_request(const CellRule& rule) {
+  const fault::FaultKind* kind = fault::find_fault(rule.kind);
+  const auto point = rule.trigger ? experiment::parse_tap_point(rule.trigger->point) : std::nullopt;
+  return kind != nullptr && kind->effect == fault::FaultEffect::Message && point && !point->answer;
 }
 
 class FollowUps {
@@ -143,6 +153,28 @@ CellPlan plan_after_run(const experiment::Experiment& explored,
                         const Exploration& exploration, const RunEntry& run,
                         const std::string& run_dir) {
   return FollowUps(explored, scope, workload, exploration).after(run, run_dir);
+}
+
+CellPlan shorter_holds(const experiment::Experiment& explored, const WorkloadCells& workload,
+                       const Exploration& exploration, const RunEntry& run,
+                       const judge::Verdict& verdict) {
+  std::vector<Cell> out;
+  for (const std::size_t i : cells_named(exploration, run.cells)) {
+    const Cell& held = exploration.cells[i];
+    CellRules rules = held.rules;
+    CellRule& rule = rules.front();
+    const auto half_ms = static_cast<std::uint32_t>(duration_ms(rule) / 2);
+    if (!held.has_held() || !holds_request(rule) || half_ms < kShortestHoldMs ||
+        !has_undelivered_request(verdict, rule.target.name))
+      continue;
+    rule.parameters[rule.parameters.contains(kDelayMs) ? kDelayMs : kForMs] = half_ms;
+    Cell& cell = out.emplace_back(labelled_cell(held.result.point, held.victim, std::move(rules)));
+    add_duration_to_id(cell);
+    cell.danger = held.danger;
+    cell.cost_ms = held.cost_ms - std::min(half_ms, held.cost_ms);
+  }
+  if (out.empty()) return {};
+  return {checked_cells(explored, workload, exploration.observation, std::move(out)), {}};
 }
 
 }  // namespace roulette::chaos::explore

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "chaos/base/process/held_process.h"
+#include "chaos/record/undelivered_request.h"
 #include "chaos/tap/link_watch.h"
 #include "chaos/tap/record_budget.h"
 #include "chaos/tap/tap_address.h"
@@ -407,7 +408,7 @@ struct Tap::State final : TapGate {
     }
     if (order.value("expects_server", false) && found->holds != nullptr &&
         found->holds->server_hung_up())
-      interfered(kServerClosedEarly);
+      interfered(record::undelivered_request());
     const bool of_the_dead = order.value("after_kill", false) && found->holds != nullptr &&
                              !found->answer && found->holds->client_hung_up();
     settle(*found, what == "lose" || of_the_dead);

@@ -32,10 +32,6 @@ inline constexpr std::size_t kMaxTapPoints = 64;
 // holder can count over several taps.
 inline constexpr std::int64_t kHolderCounts = 0;
 
-inline constexpr char kServerClosedEarly[] =
-    "the server closed the connection while a request was held, so it never got the request; hold "
-    "it for less time, or raise the server's timeout (bitcoind: rpcservertimeout, 30 s by default)";
-
 struct TapPlace {
   std::string listen, to;                                  // "127.0.0.1:18500"
   std::string control;                                     // path of its socket, mode 0600

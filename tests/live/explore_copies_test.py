@@ -46,6 +46,13 @@ def sign(request):
     return {"signature": signature}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
+# The start time of a copy's first process tells it from the copy that it was made from.
+ONE_START = """
+mark = "started-" + open("/proc/1/stat").read().split()[21]
+restarted = os.path.exists(mark)
+open(mark, "w").close()
+def sign(request):
+    if restarted: raise ValueError()"""
 
 
 def descendants_of(pid):
@@ -155,12 +162,9 @@ class Explorations(Copied):
 
     def test_a_stop_rule_ends_the_call_although_its_run_has_failed(self):
         """After a restart, the signer rejects every request."""
-        (self.folder / "signer.py").write_text(SIGNER.replace(
-            'open(sys.argv[4], "w").close()',
-            'restarted = os.path.exists(sys.argv[4])\nopen(sys.argv[4], "w").close()').replace(
-            "def sign(request):", "def sign(request):\n    if restarted: raise ValueError()"))
-        self.keys["system"]["signing"]["objectives"]["outage_ms"] = 2000
-        self.keys["stop"] = [{"metric": "error_rate", "above": 0.1, "for_ms": 7000}]
+        (self.folder / "signer.py").write_text(SIGNER.replace("def sign(request):", ONE_START))
+        self.keys["system"]["signing"]["objectives"]["outage_ms"] = 1000
+        self.keys["stop"] = [{"metric": "error_rate", "above": 0.05, "for_ms": 2500}]
         self.expect(1, *self.command(copies=1))
         self.assertIn("stop condition: error_rate", self.stated()["ending"])
         self.assertNotIn("repeat", [run["purpose"] for run in self.stated()["runs"]])

@@ -8,9 +8,11 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/explore/cell_source.h"
+#include "chaos/explore/doubts.h"
 #include "chaos/explore/follow_ups.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/untapped.h"
+#include "chaos/record/undelivered_request.h"
 #include "tests/unit/planned_exploration.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -96,6 +98,28 @@ TEST_CASE("a lookup that only a recovery makes gets a second kill, and loses its
   CHECK(rules[1].at(lost ? "do" : "signal") == (lost ? "lose-answer" : "SIGKILL"));
   CHECK(rules[1].at("trigger").at("point") == "node.find.answer.before");
   CHECK(rules[1].at("during_recovery") == true);
+}
+
+TEST_CASE("a delay that the server does not wait for is tried again with half of its time") {
+  const std::string delayed = "node.pay.request.before/delay";
+  Planned planned{Service()};
+  const Service& service = planned.service;
+  const auto ms = duration_ms(cell_of(service.plan(), delayed).rules.front());
+  const std::string tap = GENERATE("node", "db");
+  const RunEntry run{"runs/1", Purpose::Cells, {delayed, "node.pay.answer.before/delay"}, "", ""};
+  judge::Verdict verdict;
+  verdict.verdict = judge::VerdictKind::Inconclusive;
+  verdict.findings.inconclusive = {
+      {"run-problem", {{"problem", "tap " + tap + ": " + record::undelivered_request()}}}};
+  CHECK(is_sound(verdict));
+  CHECK_FALSE(lasting_doubt(service.workload, verdict));
+  const CellPlan more = shorter_holds(service.file, service.workload, planned.state, run, verdict);
+  REQUIRE(more.cells.size() == (tap == "node" ? 1U : 0U));
+  for (const Cell& cell : more.cells) {
+    CHECK(cell.result.id == delayed + "/" + std::to_string(ms / 2) + "ms");
+    CHECK(cell.tier == Tier::Messages);
+    CHECK(label_defect(cell).empty());
+  }
 }
 
 TEST_CASE("the second kill of a signer hits the member that is recovering") {

@@ -370,8 +370,10 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
     if (cell.has_held() && cell.result.run_folder == entry.folder)
       update_untested(workload_, cell, end.verdict, state_.untested);
   }
-  if (trial.purpose == Purpose::Cells && !outcome.interrupted)
+  if (trial.purpose == Purpose::Cells && !outcome.interrupted) {
     add_and_warn(plan_after_run(explored_, scope_, workload_, state_, entry, end.run_dir));
+    add_and_warn(shorter_holds(explored_, workload_, state_, entry, end.verdict));
+  }
   if (!state_.cells.empty()) add_and_warn({untapped_gaps(explored_, scope_, end.run_dir), {}});
   if (was_growing && std::ranges::none_of(state_.cells, extends)) print_plan("with recoveries");
   return {};

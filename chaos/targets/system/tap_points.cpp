@@ -11,6 +11,7 @@
 
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/text/words.h"
+#include "chaos/record/undelivered_request.h"
 #include "chaos/tap/message_names.h"
 #include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap_address.h"
@@ -395,7 +396,7 @@ void TapPoints::release(const Victim& by, const Hit& hit) {
     // A client that gave up on its answer is being tested; a request that arrives nowhere is not.
     const bool asks = point && !point->answer, is_local = taken.mapped().location.empty();
     if (asks && is_local && !reaches_server(taken.mapped()))
-      system_.trouble("tap " + by.name + ": " + tap::kServerClosedEarly);
+      system_.trouble("tap " + by.name + ": " + record::undelivered_request());
     system_.observer->recovered();
     end_hold(taken.key());
     if (asks && !is_local) return taps_.at(by.name)->release_to_server(taken.key());
