@@ -2,6 +2,7 @@
 #include "chaos/explore/doubts.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string_view>
 #include <vector>
 
@@ -30,10 +31,16 @@ constexpr std::string_view kUnfinishedDoubts[] = {
 // Their causes decide.
 constexpr std::string_view kSummaryDoubts[] = {"required-inconclusive"};
 
-// The system has met a timeout of its own. A shorter hold makes up for it: see shorter_holds().
-bool is_undelivered(const judge::Finding& doubt, const std::string& prefix = "") {
-  return doubt.code == "run-problem" && doubt.text_argument("problem").find(
-                                            prefix + record::kUndeliveredCode) != std::string::npos;
+// The system has met a timeout of its own. A shorter delay makes up for it: see shorter_delays().
+// One doubt lists all problems at the end of a run, and none of the others is harmless.
+bool is_undelivered(const judge::Finding& doubt) {
+  const std::string problems = doubt.text_argument("problem");
+  for (const auto& one : std::views::split(problems, std::string_view("; "))) {
+    if (std::string_view(one.begin(), one.end()).find(record::kUndeliveredCode) ==
+        std::string::npos)
+      return false;
+  }
+  return doubt.code == "run-problem" && !problems.empty();
 }
 
 bool is_summary(const WorkloadCells& workload, const judge::Finding& doubt) {
@@ -84,7 +91,8 @@ bool is_sound(const judge::Verdict& verdict) {
 
 bool has_undelivered_request(const judge::Verdict& verdict, const std::string& tap) {
   return std::ranges::any_of(all_doubts(verdict), [&tap](const judge::Finding& doubt) {
-    return is_undelivered(doubt, "tap " + tap + ": ");
+    return doubt.text_argument("problem").find("tap " + tap + ": " + record::kUndeliveredCode) !=
+           std::string::npos;
   });
 }
 

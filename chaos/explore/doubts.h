@@ -1,6 +1,6 @@
 // What the doubts about one run mean for its cells, and for the exploration.
 //
-// Invariant: a doubt is harmless only if its code is listed as such, here or by the workload.
+// Invariant: a doubt is harmless only if doubts.cpp or the workload names its code as such.
 // `verify` asks too, so a code that a stored exploration may have must stay on its list.
 #pragma once
 

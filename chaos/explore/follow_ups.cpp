@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t kMostProvokingRules = 2;
 constexpr std::ptrdiff_t kMostProvokers = 8;  // that are tried for one call
-constexpr std::uint32_t kShortestHoldMs = 1000;
+constexpr std::uint32_t kShortestDelayMs = 250;
 
 bool end_alike(const Cell& one, const Cell& other) {
   if (other.rules.empty()) return false;
@@ -29,7 +29,7 @@ bool end_alike(const Cell& one, const Cell& other) {
   return its.during_recovery && last.kind == its.kind && last.trigger == its.trigger;
 }
 
-bool holds_request(const CellRule& rule) {
+bool delays_request(const CellRule& rule) {
   const fault::FaultKind* kind = fault::find_fault(rule.kind);
   const auto point = rule.trigger ? experiment::parse_tap_point(rule.trigger->point) : std::nullopt;
   return kind != nullptr && kind->effect == fault::FaultEffect::Message && point && !point->answer;
@@ -155,26 +155,33 @@ CellPlan plan_after_run(const experiment::Experiment& explored,
   return FollowUps(explored, scope, workload, exploration).after(run, run_dir);
 }
 
-CellPlan shorter_holds(const experiment::Experiment& explored, const WorkloadCells& workload,
-                       const Exploration& exploration, const RunEntry& run,
-                       const judge::Verdict& verdict) {
-  std::vector<Cell> out;
+CellPlan shorter_delays(const experiment::Experiment& explored, const WorkloadCells& workload,
+                        const Exploration& exploration, const RunEntry& run,
+                        const judge::Verdict& verdict) {
+  CellPlan out;
   for (const std::size_t i : cells_named(exploration, run.cells)) {
-    const Cell& held = exploration.cells[i];
-    CellRules rules = held.rules;
+    const Cell& first = exploration.cells[i];
+    CellRules rules = first.rules;
     CellRule& rule = rules.front();
     const auto half_ms = static_cast<std::uint32_t>(duration_ms(rule) / 2);
-    if (!held.has_held() || !holds_request(rule) || half_ms < kShortestHoldMs ||
+    if (!first.has_held() || first.tier == Tier::Search || half_ms == 0 || !delays_request(rule) ||
         !has_undelivered_request(verdict, rule.target.name))
       continue;
+    if (half_ms < kShortestDelayMs) {
+      out.not_planned.push_back("a late request at the tap " + rule.target.name +
+                                " may be untested, because its server does not wait for one");
+      continue;
+    }
     rule.parameters[rule.parameters.contains(kDelayMs) ? kDelayMs : kForMs] = half_ms;
-    Cell& cell = out.emplace_back(labelled_cell(held.result.point, held.victim, std::move(rules)));
+    Cell& cell =
+        out.cells.emplace_back(labelled_cell(first.result.point, first.victim, std::move(rules)));
     add_duration_to_id(cell);
-    cell.danger = held.danger;
-    cell.cost_ms = held.cost_ms - std::min(half_ms, held.cost_ms);
+    cell.danger = first.danger;
+    cell.cost_ms = first.cost_ms - std::min(half_ms, first.cost_ms);
   }
-  if (out.empty()) return {};
-  return {checked_cells(explored, workload, exploration.observation, std::move(out)), {}};
+  if (!out.cells.empty())
+    out.cells = checked_cells(explored, workload, exploration.observation, std::move(out.cells));
+  return out;
 }
 
 }  // namespace roulette::chaos::explore

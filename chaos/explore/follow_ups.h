@@ -1,5 +1,5 @@
 // The cells that follow from the records of a run: the rest of the plan, from a cell that extends
-// it; the search, from the calls that any fault has provoked; and shorter holds of requests.
+// it; the search, from the calls that any fault has provoked; and shorter delays of requests.
 //
 // Invariant: a run that shows nothing new adds nothing, so the search ends.
 #pragma once
@@ -16,10 +16,11 @@ namespace roulette::chaos::explore {
                                       const WorkloadCells& workload, const Exploration& exploration,
                                       const RunEntry& run, const std::string& run_dir);
 
-// Likewise. A request that was held for longer than its server waits has tested that timeout, and
-// not a late request. So each such cell of the run gets a further cell, with half of the time.
-[[nodiscard]] CellPlan shorter_holds(const experiment::Experiment& explored,
-                                     const WorkloadCells& workload, const Exploration& exploration,
-                                     const RunEntry& run, const judge::Verdict& verdict);
+// After the same runs. A request that was delayed for longer than its server waits has tested that
+// timeout, and not a late request. So each cell of the run that delays a request at that tap gets a
+// further cell, with half of the time.
+[[nodiscard]] CellPlan shorter_delays(const experiment::Experiment& explored,
+                                      const WorkloadCells& workload, const Exploration& exploration,
+                                      const RunEntry& run, const judge::Verdict& verdict);
 
 }  // namespace roulette::chaos::explore

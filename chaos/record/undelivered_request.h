@@ -9,11 +9,11 @@ namespace roulette::chaos::record {
 
 inline constexpr char kUndeliveredCode[] = "request-undelivered: ";
 
-// The journal has it after "tap NAME: ".
+// The journal has it after "tap NAME: ". It has no "; ", which separates the problems of a run.
 [[nodiscard]] inline std::string undelivered_request() {
   return std::string(kUndeliveredCode) +
-         "the server closed the connection while a request was held, so it never got the request; "
-         "hold it for less time, or raise the server's timeout (bitcoind: rpcservertimeout, 30 s "
+         "the server closed the connection while a request was held, so it never got the request. "
+         "Hold it for less time, or raise the server's timeout (bitcoind: rpcservertimeout, 30 s "
          "by default)";
 }
 

@@ -107,13 +107,17 @@ TEST_CASE("a delay that the server does not wait for is tried again with half of
   const auto ms = duration_ms(cell_of(service.plan(), delayed).rules.front());
   const std::string tap = GENERATE("node", "db");
   const RunEntry run{"runs/1", Purpose::Cells, {delayed, "node.pay.answer.before/delay"}, "", ""};
+  const std::string problem = "end of run: tap " + tap + ": " + record::undelivered_request();
   judge::Verdict verdict;
   verdict.verdict = judge::VerdictKind::Inconclusive;
   verdict.findings.inconclusive = {
-      {"run-problem", {{"problem", "tap " + tap + ": " + record::undelivered_request()}}}};
+      {"run-problem", {{"problem", problem + "; part api runs, but is not ready"}}}};
+  CHECK_FALSE(is_sound(verdict));
+  CHECK(lasting_doubt(service.workload, verdict));
+  verdict.findings.inconclusive = {{"run-problem", {{"problem", problem}}}};
   CHECK(is_sound(verdict));
   CHECK_FALSE(lasting_doubt(service.workload, verdict));
-  const CellPlan more = shorter_holds(service.file, service.workload, planned.state, run, verdict);
+  const CellPlan more = shorter_delays(service.file, service.workload, planned.state, run, verdict);
   REQUIRE(more.cells.size() == (tap == "node" ? 1U : 0U));
   for (const Cell& cell : more.cells) {
     CHECK(cell.result.id == delayed + "/" + std::to_string(ms / 2) + "ms");

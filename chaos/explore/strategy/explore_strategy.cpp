@@ -372,7 +372,7 @@ Status ExploreStrategy::take(const Trial& trial, const engine::RunEnd& end) {
   }
   if (trial.purpose == Purpose::Cells && !outcome.interrupted) {
     add_and_warn(plan_after_run(explored_, scope_, workload_, state_, entry, end.run_dir));
-    add_and_warn(shorter_holds(explored_, workload_, state_, entry, end.verdict));
+    add_and_warn(shorter_delays(explored_, workload_, state_, entry, end.verdict));
   }
   if (!state_.cells.empty()) add_and_warn({untapped_gaps(explored_, scope_, end.run_dir), {}});
   if (was_growing && std::ranges::none_of(state_.cells, extends)) print_plan("with recoveries");
