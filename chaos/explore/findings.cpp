@@ -46,9 +46,12 @@ std::vector<std::vector<CellIds>> rounds_of(const ExplorationFinding& finding) {
   }
   out.emplace_back(kRepetitions, finding.cells);
   if (!finding.repeated_run.empty() || finding.history.empty()) return out;
-  // A fault can harm an operation that began long before it.
-  if (finding.cells != CellIds{finding.history.back()})
-    out.back().push_back({finding.history.back()});
+  // A fault can harm an operation that began before it, so the next and the last cell are tried.
+  const CellIds& history = finding.history;
+  for (std::size_t i = 1; i < history.size(); ++i) {
+    const bool is_suspect = finding.cells == CellIds{history[i - 1]} || i + 1 == history.size();
+    if (is_suspect && finding.cells != CellIds{history[i]}) out.back().push_back({history[i]});
+  }
   std::vector<CellIds>& replay = out.emplace_back(smaller_lists(finding.history, 2));
   replay.insert(replay.begin(), finding.history);
   for (const std::string& id : finding.also_cells) replay.push_back({id});

@@ -57,6 +57,16 @@ TEST_CASE("a failure that its likeliest cell does not repeat is replayed and hal
   CHECK(runs.cell(kKillAtPayment).is_open());
 }
 
+TEST_CASE("the cell after the likeliest one is tried before the whole run is replayed") {
+  MadeUpRuns runs;
+  runs.verdict = when_all({kLostClaim}, VerdictKind::Fail);
+  fail_run(runs, {kLostInsert, kLostClaim, kLostUpdate}, 0);
+  runs.explore(false);
+  CHECK(runs.state.findings.at(0).cells == Sentences{kLostClaim});
+  for (const RunEntry& run : runs.state.runs)
+    CHECK((!is_repetition(run.purpose) || run.cells.size() == 1));
+}
+
 TEST_CASE("a closing cell that has held in another run is not repeated alone") {
   MadeUpRuns runs;
   const std::size_t passed = runs.start_closed({kLostInsert});
