@@ -110,10 +110,6 @@ bool record_failure(std::size_t run, const RunOutcome& outcome, Exploration& exp
   found.after_s = exploration.used_s;
   found.history = fired_cells(entry, outcome);
   if (outcome.culprit) found.cells = {entry.cells.at(*outcome.culprit)};
-  // Only a closing cell can have held in another run. It then shows damage from an earlier cell.
-  const auto has_held = [&exploration](std::size_t i) { return exploration.cells[i].has_held(); };
-  if (std::ranges::any_of(cells_named(exploration, found.cells), has_held))
-    found.cells = found.history;
   mark(found.cells, CellStatus::Suspected, entry, outcome, exploration);
   for (ExplorationFinding& known : exploration.findings) {
     if (!has_same_cause(exploration, known, found)) continue;

@@ -67,19 +67,6 @@ TEST_CASE("the cell after the likeliest one is tried before the whole run is rep
     CHECK((!is_repetition(run.purpose) || run.cells.size() == 1));
 }
 
-TEST_CASE("a closing cell that has held in another run is not repeated alone") {
-  MadeUpRuns runs;
-  const std::size_t passed = runs.start_closed({kLostInsert});
-  runs.end(passed, runs.outcome(passed));
-  const std::string restart = ids_of(runs.state, closing_cells(runs.state)).at(0);
-  runs.verdict = when_all({kLostClaim, restart}, VerdictKind::Fail);
-  fail_run(runs, {kLostUpdate, kLostClaim}, 2);
-  CHECK(lists(ids_of(runs.state, next_repetition(runs.state, true).value().cells), kLostClaim));
-  runs.explore(false);
-  CHECK(runs.state.findings.at(0).cells == Sentences{kLostClaim, restart});
-  CHECK(runs.cell(kLostUpdate).is_open());
-}
-
 TEST_CASE("a finding has only cells whose faults have fired") {
   MadeUpRuns runs;
   runs.verdict = when_all({kLostInsert, kLostUpdate}, VerdictKind::Fail);
