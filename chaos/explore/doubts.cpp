@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/judge/stall_doubt.h"
 #include "chaos/record/undelivered_request.h"
 
@@ -96,6 +97,14 @@ bool has_undelivered_request(const judge::Verdict& verdict, const std::string& t
   });
 }
 
+bool had_nothing_to_roll_back(const judge::Verdict& verdict) {
+  return std::ranges::any_of(verdict.findings.inconclusive, [](const judge::Finding& doubt) {
+    return doubt.code == "fault-not-proven" && !doubt.causes.empty() &&
+           doubt.causes.front().code == "data-not-changed" &&
+           doubt.causes.front().text_argument("recover") == kRollback;
+  });
+}
+
 bool has_stalled(const judge::Verdict& verdict) {
   return std::ranges::any_of(all_doubts(verdict), judge::is_stall_doubt);
 }
@@ -124,6 +133,9 @@ std::string doubt_besides_stop(const experiment::Experiment& file, const judge::
   if (stop && !record::is_operators_stop(stop->by)) return "interrupted";
   if (!file.system) return "";
   const std::vector<judge::Finding> doubts = all_doubts(verdict);
+  // Only an exploration makes up for a request that never arrived.
+  if (const auto held = std::ranges::find_if(doubts, is_undelivered); held != doubts.end())
+    return held->code;
   const judge::Finding* doubt = first_lasting(workload_cells(file), doubts, stop.has_value());
   return doubt == nullptr ? "" : doubt->code;
 }

@@ -17,6 +17,8 @@ namespace roulette::chaos::explore {
 [[nodiscard]] bool is_sound(const judge::Verdict& verdict);
 // Whether the server behind that tap closed the connection of a held request.
 [[nodiscard]] bool has_undelivered_request(const judge::Verdict& verdict, const std::string& tap);
+// Whether a rollback found the data of its victim unchanged. A run has at most one rollback.
+[[nodiscard]] bool had_nothing_to_roll_back(const judge::Verdict& verdict);
 // Whether a doubt exists only because the machine stalled.
 [[nodiscard]] bool has_stalled(const judge::Verdict& verdict);
 

@@ -1,8 +1,9 @@
 // Makes a finding of a failed run, and finds the fewest cells that show it again.
 //
-// The likeliest cell is repeated three times. If that does not show the finding, the cells that the
-// failed run had injected are replayed, and halved. All of that follows from the record, so a later
-// call continues it. Invariant: only faults that have fired are blamed.
+// The likeliest cell is repeated three times, and the cell after it is tried too. If that does not
+// show the finding, the cells that the failed run had injected are replayed, and halved. All of
+// that follows from the record, so a later call continues it. Invariant: only fired faults are
+// blamed.
 #pragma once
 
 #include <cstddef>

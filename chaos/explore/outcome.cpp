@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "chaos/explore/doubts.h"
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/judge/run_records.h"
 #include "chaos/judge/wording.h"
 
@@ -135,6 +136,8 @@ RunOutcome outcome_of(const WorkloadCells& workload, const Exploration& explorat
   for (const std::size_t i : cells) {
     out.cells.emplace_back().rule = static_cast<std::uint32_t>(rules);
     out.cells.back().is_closing = exploration.cells[i].tier == Tier::Closing;
+    out.cells.back().had_nothing_to_roll_back =
+        kind_of(exploration.cells[i].rules) == kRollback && had_nothing_to_roll_back(run.verdict);
     rules += exploration.cells[i].rules.size();
   }
   for (const judge::FaultRecord& fault : run.records->faults) {

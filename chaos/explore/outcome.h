@@ -23,6 +23,7 @@ struct CellOutcome {
   std::optional<std::int64_t> due_us;  // when its turn came
   double took_ms = 0;                  // until the next cell's turn, or until it was over
   bool is_closing = false;
+  bool had_nothing_to_roll_back = false;  // its victim's data was that of the run's start
 };
 
 struct RunOutcome {

@@ -31,6 +31,16 @@ void use_attempt(Cell& cell, CellStatus status, const std::string& reason, const
   if (++cell.attempts == kMostAttempts && missed_second_fault) cell.tier = Tier::Search;
 }
 
+// A correct part may write nothing under load, so a pass cannot require its rollback.
+void waive_rollback(Cell& cell, const RunEntry& run, const CellOutcome& seen,
+                    Exploration& exploration) {
+  const std::string why = "its data did not change in the first seconds of load";
+  decide(cell, CellStatus::Unproven, why, run.folder, seen);
+  cell.attempts = kMostAttempts;
+  cell.tier = Tier::Search;
+  record::note_once(exploration.not_planned, "a rollback of " + cell.victim.name + ": " + why);
+}
+
 // All runs share a closing cell, so its attempts can run out beside a run that holds it. A stall
 // uses none of them, because it meets all runs at once and would end the exploration.
 bool can_decide(const RunOutcome& outcome, bool counts, const Cell& cell) {
@@ -102,7 +112,9 @@ void record_cells(std::size_t run, const RunOutcome& outcome, Exploration& explo
     Cell& cell = exploration.cells[cells[i]];
     const CellOutcome& seen = outcome.cells[i];
     if (!can_decide(outcome, counts, cell) || seen.injection == InjectionStatus::NotTried) continue;
-    if (seen.injection == InjectionStatus::NotReached)
+    if (seen.had_nothing_to_roll_back && counts)
+      waive_rollback(cell, entry, seen, exploration);
+    else if (seen.injection == InjectionStatus::NotReached)
       use_attempt(cell, CellStatus::Unreachable, seen.reason, entry, seen);
     else if (seen.injection == InjectionStatus::NotProven)
       use_attempt(cell, CellStatus::Unproven, seen.reason, entry, seen);

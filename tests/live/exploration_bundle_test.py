@@ -31,6 +31,7 @@ def sign(request):
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 KILL = "(any time)/SIGKILL/signer"
+ROLLBACK = "(any time)/rolled-back/signer"
 NEVER_POINT = "signer.rename(never).before"
 NEVER = NEVER_POINT + "/SIGKILL/signer"
 PKCS8_START = bytes.fromhex("302e020100300506032b657004220420")
@@ -45,13 +46,15 @@ def experiment(port, flaw):
                "request": {"url": url + "sign", "body": {"digest": "{digest_hex}"},
                            "signature": "/signature"},
                "objectives": {"outage_ms": 30000}}
+    part = {"command": command, "ready": {"http": url + "health"},
+            "data": {"dir": flaw + "-data", "disposable": True}}
     return {"title": "A signer", "description": "It is " + flaw, "extensions": [{
         "name": "quorum-roulette", "version": 1, "workload": {"rate_per_s": 3, "duration_s": 20},
-        "system": {"parts": {"signer": {"command": command, "ready": {"http": url + "health"}}},
-                   "signing": signing},
+        "system": {"parts": {"signer": part}, "signing": signing},
         "explore": {"absence_ms": 1000, "pause_ms": 500,
                     "skip": ["SIGTERM", "rolling-restart", "overtake", "error-answer",
-                             "reject-broadcast", "duplicate", "late-retry"]}}]}
+                             "reject-broadcast", "duplicate", "late-retry", "power-loss",
+                             "fill-disk"]}}]}
 
 
 def write_forgers_key(folder):
@@ -105,6 +108,7 @@ class Explorations(unittest.TestCase):
     @classmethod
     def explore(cls, name, port, code):
         (cls.folder / (name + ".yaml")).write_text(json.dumps(experiment(port, name)))
+        (cls.folder / (name + "-data")).mkdir()
         cls.expect(code, "explore", name + ".yaml", "--out", name, "--minutes", 30)
         cls.bundle(name)
 
@@ -209,6 +213,14 @@ class Explorations(unittest.TestCase):
         forger = self.forger("unreached")
         forger.cells[NEVER]["tier"] = "search"
         self.refused(forger.signed("pass"), "a pass needs it, so it cannot belong to the search")
+
+    def test_a_rollback_is_waived_only_by_a_run_that_had_nothing_to_roll_back(self):
+        forger = self.forger("correct")
+        self.assertIn("a rollback of signer: its data did not change",
+                      " ".join(forger.stated["not_planned"]))
+        forger.cells[ROLLBACK]["run"] = forger.stated["runs"][0]["folder"]
+        forger.stated["runs"][0]["cells"] = [ROLLBACK]
+        self.refused(forger.signed("pass"), "does not show that cell %s had nothing" % ROLLBACK)
 
     def test_a_pass_with_a_planned_cell_that_has_not_held(self):
         (self.folder / "forged.tar").write_bytes(self.forger("unreached").signed("pass"))

@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/evidence/canary/segment_records.h"
+#include "chaos/record/undelivered_request.h"
 #include "tests/unit/system_run.h"
 
 TEST_CASE("the operator's stop of a segment excuses only the doubts that it can cause") {
@@ -29,6 +30,10 @@ TEST_CASE("the operator's stop of a segment excuses only the doubts that it can 
   }
   SECTION("an earlier problem") {
     stopped.facts.problems = {"the node forgot blocks"};
+    CHECK(remaining_doubt() == "run-problem");
+  }
+  SECTION("a delayed request that never arrived") {
+    stopped.facts.problems = {std::string("tap db: ") + roulette::chaos::record::kUndeliveredCode};
     CHECK(remaining_doubt() == "run-problem");
   }
   SECTION("a stop rule came first") {

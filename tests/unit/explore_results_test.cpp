@@ -107,6 +107,22 @@ TEST_CASE("a second fault that no recovery reaches moves to the search") {
   CHECK(verdict_of(runs.state) == VerdictKind::Pass);
 }
 
+TEST_CASE("a rollback with nothing to roll back is listed as not tested, if its run is sound") {
+  MadeUpRuns runs;
+  const std::size_t run = runs.start_closed({kLostClaim});
+  RunOutcome outcome = with_doubt(runs.outcome(run));
+  outcome.is_sound = GENERATE(false, true);
+  outcome.cells[0].injection = InjectionStatus::NotProven;
+  outcome.cells[0].had_nothing_to_roll_back = true;
+  const std::size_t omissions = runs.state.not_planned.size();
+  runs.end(run, outcome);
+  CHECK(runs.cell(kLostClaim).is_open() == !outcome.is_sound);
+  CHECK(runs.state.not_planned.size() == omissions + (outcome.is_sound ? 1 : 0));
+  runs.explore();
+  CHECK(runs.cell(kLostClaim).has_held() == !outcome.is_sound);
+  CHECK(verdict_of(runs.state) == VerdictKind::Pass);
+}
+
 TEST_CASE("a second fault that once left a doubt stays in the plan, although later runs miss it") {
   MadeUpRuns runs;
   const Cell second = second_fault_of(runs);

@@ -250,8 +250,7 @@ TEST_CASE("a rollback restores the data of the start, and a wipe leaves an empty
   CHECK_FALSE(rig.has("a/new"));
   CHECK((fs::status(rig.folder / "a/sub").permissions() & fs::perms::others_all) ==
         fs::perms::none);
-  CHECK_THAT(message_of(rig.victims().take_records(rig.a, RecoverHow::RolledBack, 2)),
-             Contains("has not changed"));
+  CHECK(message_of(rig.victims().take_records(rig.a, RecoverHow::RolledBack, 2)).empty());
 
   fs::create_directory_symlink("../run", rig.folder / "a/out");
   CHECK_THAT(message_of(rig.victims().take_records(rig.a, RecoverHow::Wiped, 3)),
@@ -264,7 +263,8 @@ TEST_CASE("a rollback restores the data of the start, and a wipe leaves an empty
              Contains("is empty"));
   CHECK_THAT(rig.read("run/state/parts.ndjson"),
              Contains(R"("fault_id":1,"files":3,"part":"a","record":"rolled-back")") &&
-                 Contains(R"("record":"copied")") && !Contains(R"("fault_id":2)"));
+                 Contains(R"("record":"copied")") && Contains(R"("fault_id":2,"files":0,)") &&
+                 !Contains(R"("fault_id":5)"));
 }
 
 TEST_CASE("a data directory is refused if a change could reach beyond its part") {

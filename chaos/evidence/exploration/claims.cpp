@@ -79,7 +79,7 @@ std::string hold_defect(const Exploration& exploration, const Cell& cell,
                         const explore::RunEntry& entry, const Verification& run) {
   if (cell.rules.empty()) return "it has no faults";
   if (entry.verdict != "pass" && (exploration.older || !explore::is_sound(*run.verdict)))
-    return "its run has not passed, and not only for the faults of other cells";
+    return "its run has not passed, and has doubts beyond those about single faults";
   // Its own place among the run's faults, so that one fault cannot hold two cells.
   const auto listed = std::ranges::find(entry.cells, cell.result.id);
   const Sentences before(entry.cells.begin(), listed);
@@ -143,7 +143,8 @@ Sentences Claims::check_references() const {
   };
   for (const Cell& cell : exploration_.cells) {
     const record::CellResult& result = cell.result;
-    if (cell.has_held()) require_run("cell " + result.id, result.run_folder, "");
+    if (cell.has_held() || is_waived_rollback(cell))
+      require_run("cell " + result.id, result.run_folder, "");
     if (cell.has_failed()) require_run("cell " + result.id, result.run_folder, "fail");
   }
   for (const explore::ExplorationFinding& finding : exploration_.findings) {
@@ -292,6 +293,10 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
         object("cell " + cell.result.id + " is listed as held, but " + why, out);
     } else if (!explore::lists(entry.cells, cell.result.id)) {
       out.push_back("the run does not have the cell " + cell.result.id + ", which names it");
+    } else if (is_waived_rollback(cell) && !(explore::is_sound(*run.verdict) &&
+                                             explore::had_nothing_to_roll_back(*run.verdict))) {
+      out.push_back("the run does not show that cell " + cell.result.id +
+                    " had nothing to roll back");
     }
   }
   if (!is_older_) check_as_current(index, run, records, out);

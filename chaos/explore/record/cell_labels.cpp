@@ -178,9 +178,13 @@ CellTarget stored_victim(const Cell& cell) {
   return label == victim_label(sender) ? sender : part;
 }
 
+bool is_waived_rollback(const Cell& cell) {
+  return cell.tier == Tier::Search && kind_of(cell.rules) == kRollback;
+}
+
 std::string label_defect(const Cell& cell) {
   const record::CellResult& stated = cell.result;
-  if (cell.tier == Tier::Search && !ends_at_provoked_call(cell.rules))
+  if (cell.tier == Tier::Search && !ends_at_provoked_call(cell.rules) && !is_waived_rollback(cell))
     return "a pass needs it, so it cannot belong to the search";
   if (cell.rules.empty()) return stated.point == kMissingRow ? "" : "it has a point, but no faults";
   if (cell.rules.front().during_recovery) return "it begins with the second fault of another cell";

@@ -10,6 +10,7 @@
 
 namespace roulette::chaos::explore {
 
+inline constexpr char kRollback[] = "rolled-back";  // as kind_of() names it
 inline constexpr char kAnyTimeRow[] = "(any time)";
 
 // The row of a step is its point, then one of these or nothing, then kRowNumber and a number if
@@ -33,6 +34,8 @@ void add_inner_points_to_id(Cell& cell);
 // Cell::victim of a cell that was read from explore.json.
 [[nodiscard]] CellTarget stored_victim(const Cell& cell);
 
+// A rollback that a pass does not need. Its run must show that there was nothing to roll back.
+[[nodiscard]] bool is_waived_rollback(const Cell& cell);
 // Which label claims something else than the rules do; empty if none does.
 [[nodiscard]] std::string label_defect(const Cell& cell);
 

@@ -174,24 +174,20 @@ Result<DataExtent> PartDisk::replace_data(RecoverHow how) {
   return changes;
 }
 
-Status PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
-  const Result<DataExtent> changes = replace_data(how);
-  if (!changes) return changes.error();
-  if (changes->files == 0)
-    return Error{
-        ErrorKind::Refused,
-        (remote_ == nullptr ? dir_.string() : "the data of " + part_.plan().name) +
-            (how == RecoverHow::Wiped ? " is empty" : " has not changed since the run began") +
-            ", so the fault would prove nothing: check `data.dir`, or inject it later" +
-            (how == RecoverHow::Wiped
-                 ? ""
-                 : "; if the part writes nothing while it works, use `wiped`")};
+Result<DataExtent> PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
+  Result<DataExtent> changes = replace_data(how);
+  if (!changes) return changes;
+  if (changes->files == 0 && how == RecoverHow::Wiped)
+    return Error{ErrorKind::Refused,
+                 (remote_ == nullptr ? dir_.string() : "the data of " + part_.plan().name) +
+                     " is empty, so the fault would prove nothing: check `data.dir`, or inject it "
+                     "later"};
   system_.record({.kind = recover_name(how),
                   .part = part_.plan().name,
                   .fault_id = fault_id,
                   .files = changes->files,
                   .bytes = changes->bytes});
-  return {};
+  return changes;
 }
 
 }  // namespace roulette::chaos::targets

@@ -42,8 +42,9 @@ class PartDisk {
   void ended(std::function<void()> checked);
   // The part has been killed.
   [[nodiscard]] power::PowerLoss lose_power();
-  // The part has ended. `how` is Wiped or RolledBack.
-  [[nodiscard]] Status take_data(RecoverHow how, std::uint32_t fault_id);
+  // The part has ended. `how` is Wiped or RolledBack. Returns what has changed, which a rollback
+  // records even if that is nothing: a correct part may write nothing while it works.
+  [[nodiscard]] Result<DataExtent> take_data(RecoverHow how, std::uint32_t fault_id);
   // The part is started again.
   void restarts();
 

@@ -355,9 +355,10 @@ Status PartVictims::take_records(const Victim& victim, RecoverHow how, std::uint
     return Error{ErrorKind::Refused, victim.name + " has no disposable data directory"};
   if (member.part.find())
     return Error{ErrorKind::Refused, victim.name + " was restarted before its data was changed"};
-  Status taken = member.disk->take_data(how, fault_id);
-  member.has_lost_data = member.has_lost_data || taken.ok();
-  return taken;
+  const Result<DataExtent> taken = member.disk->take_data(how, fault_id);
+  if (!taken) return taken.error();
+  member.has_lost_data = member.has_lost_data || taken->files > 0;
+  return {};
 }
 
 Status PartVictims::slow_down(const Victim& victim, std::uint32_t percent) {

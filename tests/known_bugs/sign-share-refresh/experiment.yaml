@@ -45,6 +45,7 @@ extensions:
           command: [curl, -sS, --fail, --noproxy, "*", -d, "{}",
                     "http://127.0.0.1:${coordinator_port}/refresh"]
           reshares: true
+          repeatable: true
       signing:
         scheme: bip340
         protocol: frost
