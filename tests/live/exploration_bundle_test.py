@@ -46,15 +46,13 @@ def experiment(port, flaw):
                "request": {"url": url + "sign", "body": {"digest": "{digest_hex}"},
                            "signature": "/signature"},
                "objectives": {"outage_ms": 30000}}
-    part = {"command": command, "ready": {"http": url + "health"},
-            "data": {"dir": flaw + "-data", "disposable": True}}
     return {"title": "A signer", "description": "It is " + flaw, "extensions": [{
         "name": "quorum-roulette", "version": 1, "workload": {"rate_per_s": 3, "duration_s": 20},
-        "system": {"parts": {"signer": part}, "signing": signing},
+        "system": {"parts": {"signer": {"command": command, "ready": {"http": url + "health"}}},
+                   "signing": signing},
         "explore": {"absence_ms": 1000, "pause_ms": 500,
                     "skip": ["SIGTERM", "rolling-restart", "overtake", "error-answer",
-                             "reject-broadcast", "duplicate", "late-retry", "power-loss",
-                             "fill-disk"]}}]}
+                             "reject-broadcast", "duplicate", "late-retry", "power-loss"]}}]}
 
 
 def write_forgers_key(folder):
@@ -107,8 +105,12 @@ class Explorations(unittest.TestCase):
 
     @classmethod
     def explore(cls, name, port, code):
-        (cls.folder / (name + ".yaml")).write_text(json.dumps(experiment(port, name)))
-        (cls.folder / (name + "-data")).mkdir()
+        file = experiment(port, name)
+        if name == "correct":  # a rollback pauses the signer first, which the flawed one notices
+            (cls.folder / "data").mkdir()
+            file["extensions"][0]["system"]["parts"]["signer"]["data"] = {
+                "dir": "data", "disposable": True}
+        (cls.folder / (name + ".yaml")).write_text(json.dumps(file))
         cls.expect(code, "explore", name + ".yaml", "--out", name, "--minutes", 30)
         cls.bundle(name)
 

@@ -110,10 +110,12 @@ class StickySentries(BehindBalancer):
 
     def test_correct(self):
         stated = self.explore("none", 0)
-        self.assertIn(("votes.POST /sign.answer.before", "SIGSTOP", "sender", 65000),
-                      [(cell["point"], cell["fault"], cell["victims"],
-                        cell["faults"][0].get("recover", {}).get("after_ms"))
-                       for cell in stated["cells"] if cell["status"] == "held"])
+        pause, = [cell for cell in stated["cells"] if cell["status"] == "held"
+                  and cell["point"] == "votes.POST /sign.answer.before"]
+        verdict = json.loads((self.folder / "out" / pause["run"] / "verdict.json").read_text())
+        outage, = [one for one in verdict["outages"] if one["fault_id"] == pause["fault_id"]]
+        self.assertEqual(pause["faults"][0]["recover"]["after_ms"], 35000)
+        self.assertLess(outage["service_outage_ms"], 35000, "the failover came within the pause")
         done = self.tool("verify", self.bundle())
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -132,7 +134,7 @@ class StickyReplicas(BehindBalancer):
     def test_expired_lock(self):
         stated = self.explore("lock-expires", 1)
         self.assertEqual(codes_of(stated), {"paid-twice"})
-        self.assertEqual(faults_of(stated), {("SIGSTOP", 65000)})
+        self.assertEqual(faults_of(stated), {("SIGSTOP", 35000)})
 
     def test_named(self):
         """No pause outlasts the failover, and its bundle says so."""

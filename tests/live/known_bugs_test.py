@@ -82,7 +82,8 @@ class Explored(unittest.TestCase):
     def test_bug_under_long_holds(self):
         done, explored = self.explore("retry-after-lost-answer", ["lose-answer"], hold_s=11)
         self.assertEqual(done.returncode, 1, done.stderr)
-        self.assertRegex(self.repeated_finding(done, explored)["cells"][0], r"\.send\.answer\.")
+        self.assertRegex(self.repeated_finding(done, explored)["cells"][0],
+                         r"\.sendmany\.answer\.")
         self.check_bundle()
 
 
