@@ -48,13 +48,14 @@ class Proxies(ClusterTest):
         self.members = list(ports)
         return addresses[0]
 
-    def explore(self, pods, selector, exit_code):
+    def explore(self, pods, selector, exit_code, **container):
         """The client calls the Service with this selector."""
         signer = self.start_signers()
         (self.shared / "haproxy.cfg").write_text(CONFIGURATION % (PORT, signer))
         command = [ROOT / "build/haproxy/usr/sbin/haproxy", "-db", "-f",
                    self.shared / "haproxy.cfg"]
-        self.workload("proxy", self.pod_spec(command, PORT), pods, kind="StatefulSet")
+        self.workload("proxy", self.pod_spec(command, PORT, container=container), pods,
+                      kind="StatefulSet")
         workload = signing(self.members, [self.service("proxy", PORT, selector=selector)])
         workload["request"]["timeout_ms"] = 1500
         workload["objectives"]["outage_ms"] = OUTAGE_MS
@@ -78,7 +79,10 @@ class Proxies(ClusterTest):
         self.assertEqual({finding["code"] for finding in explored["findings"]}, {"signing-outage"})
 
     def test_two_pods_behind_one_service_pass(self):
-        self.assertEqual(longest_held_pause_ms(self.explore(2, {"app": "proxy"}, 0)), ABSENCE_MS)
+        """With a TCP probe, the paused pod would stay in the Service and get half the requests."""
+        probe = {"httpGet": {"port": PORT, "path": "/health"}, "periodSeconds": 1}
+        explored = self.explore(2, {"app": "proxy"}, 0, readinessProbe=probe)
+        self.assertEqual(longest_held_pause_ms(explored), ABSENCE_MS)
         self.verify_bundle(self.folder / "out", "pass")
 
     def test_the_pauses_of_a_single_pod_end_before_the_allowed_outage(self):

@@ -197,8 +197,8 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
               powers.credentials || own.credentials, powers.keeps_down || own.keeps_down,
               powers.volumes || own.volumes};
   }
-  // A later run of the series may send signals.
-  powers.signals = powers.signals || (powers.any() && agent::keeps_agents());
+  // A later run of the exploration may send signals, and keep a pod down.
+  if (powers.any() && agent::keeps_agents()) powers.signals = powers.keeps_down = true;
   auto agents = std::make_unique<AgentsInPods>(places, powers);
   if (!powers.any()) return std::unique_ptr<NodeAgents>(std::move(agents));
 
