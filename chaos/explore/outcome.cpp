@@ -134,11 +134,12 @@ RunOutcome outcome_of(const WorkloadCells& workload, const Exploration& explorat
   out.is_sound = is_sound(run.verdict);
   std::size_t rules = 0;
   for (const std::size_t i : cells) {
+    const CellRules& own = exploration.cells[i].rules;
     out.cells.emplace_back().rule = static_cast<std::uint32_t>(rules);
     out.cells.back().is_closing = exploration.cells[i].tier == Tier::Closing;
     out.cells.back().had_nothing_to_roll_back =
-        kind_of(exploration.cells[i].rules) == kRollback && had_nothing_to_roll_back(run.verdict);
-    rules += exploration.cells[i].rules.size();
+        kind_of(own) == kRollback && own.size() == 1 && had_nothing_to_roll_back(run.verdict);
+    rules += own.size();
   }
   for (const judge::FaultRecord& fault : run.records->faults) {
     if (fault.rule < rules) take_fault(fault, out.cells[owner_of(out, fault.rule)]);

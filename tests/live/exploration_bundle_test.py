@@ -108,6 +108,7 @@ class Explorations(unittest.TestCase):
         file = experiment(port, name)
         if name == "correct":  # a rollback pauses the signer first, which the flawed one notices
             (cls.folder / "data").mkdir()
+            (cls.folder / "data/share").write_text("It never changes.")
             file["extensions"][0]["system"]["parts"]["signer"]["data"] = {
                 "dir": "data", "disposable": True}
         (cls.folder / (name + ".yaml")).write_text(json.dumps(file))
@@ -220,6 +221,8 @@ class Explorations(unittest.TestCase):
         forger = self.forger("correct")
         self.assertIn("a rollback of signer: its data did not change",
                       " ".join(forger.stated["not_planned"]))
+        self.assertIn("a rollback of signer, whose data did not change",
+                      self.expect(0, "verify", "correct.tar"))
         forger.cells[ROLLBACK]["run"] = forger.stated["runs"][0]["folder"]
         forger.stated["runs"][0]["cells"] = [ROLLBACK]
         self.refused(forger.signed("pass"), "does not show that cell %s had nothing" % ROLLBACK)

@@ -123,6 +123,16 @@ TEST_CASE("a rollback with nothing to roll back is listed as not tested, if its 
   CHECK(verdict_of(runs.state) == VerdictKind::Pass);
 }
 
+TEST_CASE("a fault of the search that follows a rollback is not a waived rollback") {
+  MadeUpRuns runs;
+  Cell cell = second_fault_of(runs);
+  cell.tier = Tier::Search;
+  cell.rules.front().recover = CellRecovery{targets::RecoverHow::RolledBack};
+  CHECK_FALSE(is_waived_rollback(cell));
+  cell.rules.resize(1);
+  CHECK(is_waived_rollback(cell));
+}
+
 TEST_CASE("a second fault that once left a doubt stays in the plan, although later runs miss it") {
   MadeUpRuns runs;
   const Cell second = second_fault_of(runs);

@@ -267,6 +267,15 @@ TEST_CASE("a rollback restores the data of the start, and a wipe leaves an empty
                  !Contains(R"("fault_id":5)"));
 }
 
+TEST_CASE("the rollback of a directory that stays empty is refused, as `data.dir` may be wrong") {
+  Rig rig;
+  rig.add("a", {.rollback = true}, "pass", "pass");
+  rig.work();
+  rig.kill();
+  CHECK_THAT(message_of(rig.victims().take_records(rig.a, RecoverHow::RolledBack, 1)),
+             Contains("is empty"));
+}
+
 TEST_CASE("a data directory is refused if a change could reach beyond its part") {
   Rig rig;
   rig.add("a", {}, "");

@@ -183,8 +183,14 @@ Sentences Claims::check_cells() {
     }
   }
   caveats_.not_covered = explore::unwatched_servers(explored_);
+  for (const Cell& cell : exploration_.cells) {
+    if (is_waived_rollback(cell))
+      caveats_.not_covered.push_back("a rollback of " + cell.victim.name +
+                                     ", whose data did not change");
+  }
   const auto unheld = std::ranges::count_if(exploration_.cells, [](const Cell& cell) {
-    return cell.tier == explore::Tier::Search && !cell.has_held() && !cell.has_failed();
+    return cell.tier == explore::Tier::Search && !cell.has_held() && !cell.has_failed() &&
+           !is_waived_rollback(cell);
   });
   if (unheld > 0)
     caveats_.not_covered.push_back(counted(static_cast<std::size_t>(unheld), "cell") +

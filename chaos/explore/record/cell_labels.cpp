@@ -179,7 +179,7 @@ CellTarget stored_victim(const Cell& cell) {
 }
 
 bool is_waived_rollback(const Cell& cell) {
-  return cell.tier == Tier::Search && kind_of(cell.rules) == kRollback;
+  return cell.tier == Tier::Search && kind_of(cell.rules) == kRollback && cell.rules.size() == 1;
 }
 
 std::string label_defect(const Cell& cell) {

@@ -177,7 +177,9 @@ Result<DataExtent> PartDisk::replace_data(RecoverHow how) {
 Result<DataExtent> PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
   Result<DataExtent> changes = replace_data(how);
   if (!changes) return changes;
-  if (changes->files == 0 && how == RecoverHow::Wiped)
+  const bool was_empty =
+      how == RecoverHow::Wiped || (remote_ == nullptr && copy_.extent().files == 0);
+  if (changes->files == 0 && was_empty)
     return Error{ErrorKind::Refused,
                  (remote_ == nullptr ? dir_.string() : "the data of " + part_.plan().name) +
                      " is empty, so the fault would prove nothing: check `data.dir`, or inject it "
