@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/explore/record/cell_labels.h"
 #include "chaos/judge/stall_doubt.h"
 #include "chaos/record/undelivered_request.h"
 
@@ -100,8 +99,7 @@ bool has_undelivered_request(const judge::Verdict& verdict, const std::string& t
 bool had_nothing_to_roll_back(const judge::Verdict& verdict) {
   return std::ranges::any_of(verdict.findings.inconclusive, [](const judge::Finding& doubt) {
     return doubt.code == "fault-not-proven" && !doubt.causes.empty() &&
-           doubt.causes.front().code == "data-not-changed" &&
-           doubt.causes.front().text_argument("recover") == kRollback;
+           doubt.causes.front().code == "nothing-to-roll-back";
   });
 }
 

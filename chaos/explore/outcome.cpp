@@ -138,7 +138,7 @@ RunOutcome outcome_of(const WorkloadCells& workload, const Exploration& explorat
     out.cells.emplace_back().rule = static_cast<std::uint32_t>(rules);
     out.cells.back().is_closing = exploration.cells[i].tier == Tier::Closing;
     out.cells.back().had_nothing_to_roll_back =
-        kind_of(own) == kRollback && own.size() == 1 && had_nothing_to_roll_back(run.verdict);
+        is_plain_rollback(own) && had_nothing_to_roll_back(run.verdict);
     rules += own.size();
   }
   for (const judge::FaultRecord& fault : run.records->faults) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::explore {
@@ -34,11 +35,10 @@ void use_attempt(Cell& cell, CellStatus status, const std::string& reason, const
 // A correct part may write nothing under load, so a pass cannot require its rollback.
 void waive_rollback(Cell& cell, const RunEntry& run, const CellOutcome& seen,
                     Exploration& exploration) {
-  const std::string why = "its data did not change in the first seconds of load";
-  decide(cell, CellStatus::Unproven, why, run.folder, seen);
+  decide(cell, CellStatus::Unproven, kWhyRollbackIsWaived, run.folder, seen);
   cell.attempts = kMostAttempts;
   cell.tier = Tier::Search;
-  record::note_once(exploration.not_planned, "a rollback of " + cell.victim.name + ": " + why);
+  record::note_once(exploration.not_planned, waived_rollback_sentence(cell));
 }
 
 // All runs share a closing cell, so its attempts can run out beside a run that holds it. A stall

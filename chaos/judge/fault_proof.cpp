@@ -94,18 +94,23 @@ std::optional<Finding> lateness_defect(const RunRecords& records, const FaultRec
                  {{"late_ms", late_us / 1000}, {"limit_ms", fault::kLatestAfterPoint.us / 1000}});
 }
 
-// A wipe or a rollback must have changed files while the part was dead.
+// A wipe or a rollback must have changed files while the part was dead. That a rollback found the
+// files of its copy unchanged has its own code, because a correct part may write nothing.
 std::optional<Finding> disk_defect(const RunRecords& records, const FaultRecord& fault) {
   if (fault.recover != "wiped" && fault.recover != "rolled-back") return std::nullopt;
-  bool changed = false, copied = fault.recover == "wiped";
+  const PartEvent *copy = nullptr, *change = nullptr;
   for (const PartEvent& seen : records.part_events) {
     if (seen.part != fault.victim) continue;
-    copied = copied || (seen.event == "copied" && seen.t_us < fault.sent_us);
-    changed = changed || (seen.event == fault.recover && seen.fault_id == fault.fault_id &&
-                          seen.files > 0 && seen.t_us >= fault.reaped_us.value_or(kForever) &&
-                          seen.t_us <= fault.restarted_us.value_or(0));
+    if (seen.event == "copied" && seen.t_us < fault.sent_us) copy = &seen;
+    if (seen.event == fault.recover && seen.fault_id == fault.fault_id &&
+        seen.t_us >= fault.reaped_us.value_or(kForever) &&
+        seen.t_us <= fault.restarted_us.value_or(0) && (change == nullptr || seen.files > 0))
+      change = &seen;
   }
-  if (changed && copied) return std::nullopt;
+  const bool wipes = fault.recover == "wiped";
+  if (change != nullptr && change->files > 0 && (wipes || copy != nullptr)) return std::nullopt;
+  if (change != nullptr && !wipes && copy != nullptr && copy->files > 0)
+    return Finding("nothing-to-roll-back");
   return Finding("data-not-changed", {{"recover", fault.recover}});
 }
 

@@ -57,6 +57,8 @@ std::span<const Wording> own_system_wording() {
        "Keep the earlier fault's target down for longer, or make this fault shorter."},
       {"data-not-changed",
        "state/parts.ndjson does not show that any file of the part was {recover}",
+       "Check `data.dir`, and inject the fault after the part has written to it."},
+      {"nothing-to-roll-back", "the files of the part had not changed since they were copied",
        "Check `data.dir`, and inject the fault after the part has written to it. If the part "
        "writes nothing while it works, use `wiped`."},
 

@@ -219,10 +219,9 @@ class Explorations(unittest.TestCase):
 
     def test_a_rollback_is_waived_only_by_a_run_that_had_nothing_to_roll_back(self):
         forger = self.forger("correct")
-        self.assertIn("a rollback of signer: its data did not change",
-                      " ".join(forger.stated["not_planned"]))
-        self.assertIn("a rollback of signer, whose data did not change",
-                      self.expect(0, "verify", "correct.tar"))
+        sentence = "a rollback of signer: its data did not change in the first seconds of load"
+        self.assertIn(sentence, forger.stated["not_planned"])
+        self.assertIn(sentence, " ".join(self.expect(0, "verify", "correct.tar").split()))
         forger.cells[ROLLBACK]["run"] = forger.stated["runs"][0]["folder"]
         forger.stated["runs"][0]["cells"] = [ROLLBACK]
         self.refused(forger.signed("pass"), "does not show that cell %s had nothing" % ROLLBACK)

@@ -555,9 +555,13 @@ class DiskFaults(Judged):
                   "files": 1}
         run.part_records = [copied, rolled]
         self.passes(run)
-        for run.part_records in ([rolled], [copied, {**rolled, "files": 0}],
-                                 [copied, {**rolled, "t_us": 3_600_000}]):
+        unchanged = {**rolled, "files": 0}
+        for run.part_records in ([rolled], [copied], [copied, {**rolled, "t_us": 3_600_000}],
+                                 [unchanged], [{**copied, "files": 0}, unchanged],
+                                 [copied, {**unchanged, "t_us": 3_600_000}]):
             self.is_open(run, "data-not-changed")
+        run.part_records = [copied, unchanged]
+        self.is_open(run, "nothing-to-roll-back")
 
     def test_a_power_loss_needs_watched_writes(self):
         run = SigningRun([fault("m1", 3000, signal="power-loss")])

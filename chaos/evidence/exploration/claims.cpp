@@ -184,9 +184,7 @@ Sentences Claims::check_cells() {
   }
   caveats_.not_covered = explore::unwatched_servers(explored_);
   for (const Cell& cell : exploration_.cells) {
-    if (is_waived_rollback(cell))
-      caveats_.not_covered.push_back("a rollback of " + cell.victim.name +
-                                     ", whose data did not change");
+    if (is_waived_rollback(cell)) caveats_.not_covered.push_back(waived_rollback_sentence(cell));
   }
   const auto unheld = std::ranges::count_if(exploration_.cells, [](const Cell& cell) {
     return cell.tier == explore::Tier::Search && !cell.has_held() && !cell.has_failed() &&

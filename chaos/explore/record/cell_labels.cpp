@@ -178,8 +178,16 @@ CellTarget stored_victim(const Cell& cell) {
   return label == victim_label(sender) ? sender : part;
 }
 
+bool is_plain_rollback(const CellRules& rules) {
+  return rules.size() == 1 && kind_of(rules) == "rolled-back";
+}
+
 bool is_waived_rollback(const Cell& cell) {
-  return cell.tier == Tier::Search && kind_of(cell.rules) == kRollback && cell.rules.size() == 1;
+  return cell.tier == Tier::Search && is_plain_rollback(cell.rules);
+}
+
+std::string waived_rollback_sentence(const Cell& cell) {
+  return "a rollback of " + cell.victim.name + ": " + kWhyRollbackIsWaived;
 }
 
 std::string label_defect(const Cell& cell) {

@@ -10,7 +10,6 @@
 
 namespace roulette::chaos::explore {
 
-inline constexpr char kRollback[] = "rolled-back";  // as kind_of() names it
 inline constexpr char kAnyTimeRow[] = "(any time)";
 
 // The row of a step is its point, then one of these or nothing, then kRowNumber and a number if
@@ -34,8 +33,14 @@ void add_inner_points_to_id(Cell& cell);
 // Cell::victim of a cell that was read from explore.json.
 [[nodiscard]] CellTarget stored_victim(const Cell& cell);
 
+// A rollback with no fault after it.
+[[nodiscard]] bool is_plain_rollback(const CellRules& rules);
 // A rollback that a pass does not need. Its run must show that there was nothing to roll back.
 [[nodiscard]] bool is_waived_rollback(const Cell& cell);
+inline constexpr char kWhyRollbackIsWaived[] =
+    "its data did not change in the first seconds of load";
+// The entry of such a cell in the list of what was not tested.
+[[nodiscard]] std::string waived_rollback_sentence(const Cell& cell);
 // Which label claims something else than the rules do; empty if none does.
 [[nodiscard]] std::string label_defect(const Cell& cell);
 

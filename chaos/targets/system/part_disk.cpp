@@ -128,6 +128,7 @@ Status PartDisk::keep_copy() {
   const Result<DataExtent> copy = stopped ? copy_data() : stopped.error();
   if (Status resumed = part_.go_on(); !resumed) return resumed;
   if (!copy) return copy.error().with_context(context);
+  copied_files_ = copy->files;
   system_.record({.kind = record::PartLine::kCopied,
                   .part = part_.plan().name,
                   .files = copy->files,
@@ -177,9 +178,7 @@ Result<DataExtent> PartDisk::replace_data(RecoverHow how) {
 Result<DataExtent> PartDisk::take_data(RecoverHow how, std::uint32_t fault_id) {
   Result<DataExtent> changes = replace_data(how);
   if (!changes) return changes;
-  const bool was_empty =
-      how == RecoverHow::Wiped || (remote_ == nullptr && copy_.extent().files == 0);
-  if (changes->files == 0 && was_empty)
+  if (changes->files == 0 && (how == RecoverHow::Wiped || copied_files_ == 0))
     return Error{ErrorKind::Refused,
                  (remote_ == nullptr ? dir_.string() : "the data of " + part_.plan().name) +
                      " is empty, so the fault would prove nothing: check `data.dir`, or inject it "

@@ -2,8 +2,8 @@
 // (docs/guides/faults.md).
 //
 // Invariants: the data directory is checked (data_directory.h, data_volumes.h) before every change,
-// and its files are changed only while the part is down. A wipe or rollback that would take nothing
-// away is an error, so that its fault is not proven.
+// and its files are changed only while the part is down. A wipe of an empty directory is an error,
+// and so is a rollback if the directory and its copy are both empty, so that no fault is proven.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +64,8 @@ class PartDisk {
   std::shared_future<Status> unused_;  // since the part last ended
   std::function<void()> checked_;
   runtime::Timer timer_;
-  DataCopy copy_;
+  DataCopy copy_;  // of a local part
+  std::uint64_t copied_files_ = 0;
   HasVolumes* remote_ = part_.control().as<HasVolumes>();  // may be null
   DataVolumes local_;
   std::optional<Status> opened_;  // by before_kill()
