@@ -3,6 +3,7 @@
 
 #include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/plug_in.h"
+#include "chaos/evidence/comparison/comparison_bundle.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/procedure/plug_in.h"
 #include "chaos/judge/system_claims.h"
@@ -47,6 +48,7 @@ Registry built_in_plug_ins() {
   cluster::register_cluster(out);
   workload::payments::register_payments(out);
   workload::signing::register_signing(out);
+  out.add("comparison", evidence::comparison_bundle_kind());
   // Messages list the kinds of target in this order, and places are checked and opened in it.
   targets::host::register_hosts(out);
   targets::compose::register_compose(out);

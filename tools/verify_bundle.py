@@ -3587,6 +3587,9 @@ def verify(file: Readable, trusted: Optional[str], report: Report,
             return {}, None
         if EXPLORATION in archive.files:
             return verify_exploration(archive, trusted, report, governance, min_rules)
+        if "compare.json" in archive.files and "verdict.json" not in archive.files:
+            raise LaterRules("it is the bundle of a comparison: use `roulette verify`, or unpack "
+                             "it with tar and verify each run in bundles/")
         if CEREMONIES in archive.files:
             return {}, verify_ceremonies(archive, trusted, report, governance)
         return verify_run(archive, trusted, report, governance, min_rules)

@@ -1,4 +1,4 @@
-// `roulette bundle`: a finished run, or an exploration, as one signed file.
+// `roulette bundle`: a finished run, an exploration or a comparison as one signed file.
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
@@ -71,12 +71,23 @@ Result<int> bundle_exploration(const BundleOptions& options, const std::string& 
   return kExitPass;
 }
 
-// The kind whose flag was given; empty for a run or an exploration.
+// The kind whose flag was given; empty if none was.
 std::string chosen_kind(const BundleOptions& options) {
   for (const auto& [name, given] : options.kinds) {
     if (given) return name;
   }
   return "";
+}
+
+// Null for a run or an exploration.
+const evidence::BundleKind* kind_of_folder(const BundleOptions& options) {
+  for (const auto& [name, kind] : experiment::registry().all<evidence::BundleKind>()) {
+    std::error_code unused;
+    if (!kind->marker.empty() && fs::exists(fs::path(options.run_dir) / kind->marker, unused) &&
+        !fs::exists(fs::path(options.run_dir) / "journal.json", unused))
+      return kind;
+  }
+  return experiment::registry().find<evidence::BundleKind>(chosen_kind(options));
 }
 
 Result<int> bundle_of_kind(const evidence::BundleKind& kind, const std::string& folder,
@@ -104,7 +115,7 @@ Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
       return Error{ErrorKind::Usage, "--time-stamp: " + options.time_stamp + " is empty"};
     packing.time_stamp = [&](std::string_view) { return as_time_stamp_response(*stamp); };
   }
-  if (const auto* kind = experiment::registry().find<evidence::BundleKind>(chosen_kind(options)))
+  if (const evidence::BundleKind* kind = kind_of_folder(options))
     return bundle_of_kind(*kind, options.run_dir, out, *key, packing);
   if (!options.unmasked && may_reveal_secrets(options.run_dir))
     return Error{ErrorKind::Preflight,
@@ -180,12 +191,13 @@ Result<int> bundle_command(const BundleOptions& options) {
 }
 
 const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
-  c.summary = "Pack a run or an exploration into one signed file that an auditor can verify";
+  c.summary = "Pack a run, an exploration or a comparison into one signed file for an auditor";
   c.example = "roulette bundle runs/RUN --out evidence.tar";
   auto& o = c.runs(bundle_command);
-  c.text("RUN", o.run_dir, "Folder of a finished run, or of an exploration").required();
-  for (const auto& [name, kind] : experiment::registry().all<evidence::BundleKind>())
-    c.toggle("--" + name, o.kinds[name], kind->flag_help);
+  c.text("RUN", o.run_dir, "Folder of a finished run, an exploration or a comparison").required();
+  for (const auto& [name, kind] : experiment::registry().all<evidence::BundleKind>()) {
+    if (kind->marker.empty()) c.toggle("--" + name, o.kinds[name], kind->flag_help);
+  }
   c.toggle("--compress", o.compress, "Compress the bundle with gzip, into RUN.tar.gz");
   c.toggle("--unmasked", o.unmasked,
            "Bundle records from before version 0.4.0, with any secrets that they have");

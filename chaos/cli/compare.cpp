@@ -22,7 +22,15 @@ const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
              ", or variants in the file")
       .comma_separated()
       .by_default("all");
-  c.number("--repeat N", o.repeat, "Run each one this many times, in turns", 1, 100);
+  c.toggle("--benchmark", o.benchmark,
+           "Replace the files' load and faults: find a rate that all sustain, and kill members at "
+           "half that rate. Any files may be mixed")
+      .excludes({"--duration"});
+  c.number("--restart-ms N", o.restart_ms, "Start a killed member again after this many ms", 0,
+           60'000)
+      .needs("--benchmark");
+  c.number("--repeat N", o.repeat,
+           "Run each one this many times, in turns; with --benchmark at least twice", 1, 100);
   c.number("--seed N", o.seed, "Draw the schedule from this seed").by_default("seed in the file");
   c.number("--duration SECONDS", o.duration_s, "Run the load for this long")
       .by_default("duration_s in the file");

@@ -259,10 +259,13 @@ Result<int> verify_of_kind(const VerifyOptions& options, const std::string& name
     return code;
   }
   print_findings(bundle);
-  if (bundle.consistent())
+  if (bundle.consistent()) {
     std::cout << bundle.run << ": " << kind.noun << ", " << signer_words(bundle)
-              << "\ntime stamp: " << time_stamp_words(bundle) << "\n"
-              << found->lines;
+              << "\ntime stamp: " << time_stamp_words(bundle) << "\n";
+    print_older_text(bundle);
+    std::cout << found->lines;
+    if (!bundle.whole()) print_unchecked(bundle);
+  }
   print_left_out(found->left_out);
   return code;
 }

@@ -46,17 +46,14 @@ engine::AlarmSource cluster_alarms(const experiment::Experiment& /*file*/,
   return out;
 }
 
-Result<std::vector<engine::VariantSetup>> find_variant_setups(const engine::ComparePlan& plan,
-                                                              const engine::FlagValues& flags) {
-  const auto binaries =
-      ClusterSession::preflight(cluster_plan(plan.experiment), binary_options(flags));
+Result<engine::VariantSetup> find_variant_setup(const experiment::Experiment& file,
+                                                const experiment::Experiment& variant,
+                                                const engine::FlagValues& flags) {
+  const auto binaries = ClusterSession::preflight(cluster_plan(file), binary_options(flags));
   if (!binaries) return binaries.error();
-  std::vector<engine::VariantSetup> out;
-  for (const engine::Variant& variant : plan.variants) {
-    out.push_back({can_run(cluster_plan(variant.experiment), *binaries),
-                   variant.scheme == "hsm" ? token_caveat(binaries->pkcs11) : ""});
-  }
-  return out;
+  const ClusterPlan& plan = cluster_plan(variant);
+  return engine::VariantSetup{can_run(plan, *binaries),
+                              plan.scheme == "hsm" ? token_caveat(binaries->pkcs11) : ""};
 }
 
 void measure_variant(const judge::RunRecords& records, std::uint32_t late_ms,
@@ -92,7 +89,8 @@ void register_cluster(experiment::Registry& registry) {
   registry.add(kClusterKey, engine::VariantKind{.operations = "withdrawals",
                                                 .completion = "signature",
                                                 .plan = plan_variants,
-                                                .find_setups = find_variant_setups,
+                                                .find_setup = find_variant_setup,
+                                                .fit_benchmark = fit_benchmark,
                                                 .measure = measure_variant});
   registry.add(kClusterKey, cluster_installation());
   registry.add(kClusterKey, cluster_live_source());

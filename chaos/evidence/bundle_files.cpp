@@ -150,7 +150,7 @@ bool RunFiles::is_document(std::string_view name) {
   if (is_record(name)) return name == kAuditFile || !name.ends_with(".ndjson");
   return is_made_later(name) || name == kPublicKeyFile || name == kManifestFile ||
          name == kEnvelopeFile || name == kTimeStampFile || name == kChainsFile ||
-         name == kCeremoniesFile || name == "explore.json";
+         name == kCeremoniesFile || name == "explore.json" || name == "compare.json";
 }
 
 bool RunFiles::has_too_many_values(std::string_view name, std::string_view text) {

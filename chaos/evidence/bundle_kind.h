@@ -30,6 +30,8 @@ struct BundleKind {
   bool (*recognises)(const UnpackedRecords&) = nullptr;
   // An Error for the format of a later release.
   Result<CheckedBundle> (*verify)(const UnpackedRecords&, const Requirements&) = nullptr;
+  // A folder with this file is of this kind. It then has no flag, and no end of its file's name.
+  std::string marker = {};
 };
 
 }  // namespace roulette::chaos::evidence

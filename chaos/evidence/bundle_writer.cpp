@@ -4,6 +4,9 @@
 #include "chaos/base/files/file_writer.h"
 #include "chaos/base/files/limits.h"
 #include "chaos/evidence/limits.h"
+#include "chaos/evidence/seal.h"
+#include "chaos/evidence/unpacked_records.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -58,6 +61,35 @@ Status save_archive(const RunFiles& files, const std::filesystem::path& file, bo
   return files::write_atomically(
       file, [&](const files::Sink& out) { return stream_archive(files, compress, out); },
       {.compress = compress, .accept = check_draft});
+}
+
+std::string run_bundle_name(std::size_t index) {
+  return kRunBundlesFolder + formatted("%05zu.tar", index + 1);
+}
+
+// The bundles of the runs wait in a temporary folder, because the seal needs their hashes.
+Status save_with_runs(RunFiles files,
+                      const std::map<std::size_t, std::filesystem::path>& run_folders,
+                      const TestResults& results, const std::filesystem::path& file,
+                      const OperatorKey& key, const Packing& packing,
+                      const std::function<Status(const UnpackedRecords&)>& accept) {
+  auto scratch = files::make_temporary_folder("roulette-bundle");
+  if (!scratch) return scratch.error();
+  for (const auto& [index, folder] : run_folders) {
+    const Result<SealedRun> run = seal_run(folder.string(), key, {});
+    if (!run) return run.error();
+    auto stored =
+        stored_file((*scratch)->path() / std::to_string(index),
+                    [&](const files::Sink& out) { return stream_archive(run->files, false, out); });
+    if (!stored) return stored.error();
+    files.add_large(run_bundle_name(index), std::move(*stored));
+  }
+  if (Status sealed = add_seal(files, results, key, packing); !sealed) return sealed;
+  return save_archive(files, file, packing.compress, [&](const std::filesystem::path& draft) {
+    scratch->reset();
+    const Result<UnpackedRecords> unpacked = UnpackedRecords::of_file(draft);
+    return unpacked ? accept(*unpacked) : unpacked.error();
+  });
 }
 
 }  // namespace roulette::chaos::evidence

@@ -27,4 +27,13 @@ struct SealedRun {
     const RunFiles& files, const std::filesystem::path& file, bool compress,
     const std::function<Status(const std::filesystem::path&)>& accept = {});
 
+// "bundles/00001.tar" for index 0.
+[[nodiscard]] std::string run_bundle_name(std::size_t index);
+// Adds the bundles of these runs, by their index, and the seal to `files`, and saves them likewise.
+[[nodiscard]] Status save_with_runs(RunFiles files,
+                                    const std::map<std::size_t, std::filesystem::path>& run_folders,
+                                    const TestResults& results, const std::filesystem::path& file,
+                                    const OperatorKey& key, const Packing& packing,
+                                    const std::function<Status(const UnpackedRecords&)>& accept);
+
 }  // namespace roulette::chaos::evidence

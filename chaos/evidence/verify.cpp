@@ -52,10 +52,12 @@ class Verifier {
     if (files_->has(kCeremoniesFile) && !files_->has("verdict.json"))
       return Error{ErrorKind::Usage, "this is a bundle of key ceremonies, not of a run: check it "
                                      "with `roulette verify`"};
-    if (files_->has("explore.json") && !files_->has("verdict.json"))
+    const bool explores = files_->has("explore.json");
+    if ((explores || files_->has("compare.json")) && !files_->has("verdict.json"))
       return Error{ErrorKind::Usage,
-                   std::string("this is the bundle of an exploration, not of one run. It contains "
-                               "the bundle of each run in ") +
+                   std::string("this is the bundle of ") +
+                       (explores ? "an exploration" : "a comparison") +
+                       ", not of one run. It contains the bundle of each run in " +
                        kRunBundlesFolder + ": unpack it with tar, and use those"};
     check_manifest(bundle_, out_);
     const judge::RulesVersion rules = stated_ ? stated_->rules : judge::kCurrentRules;

@@ -152,6 +152,14 @@ tool_test(NAME "bench refuses what it cannot measure" TIMEOUT 30
   COMMAND bench_test.py Bench.test_wrong_flags)
 tool_test(NAME "two schemes are compared under the same blows, by what their records hold"
   TIMEOUT 240 SLOW COMMAND compare_test.py Compare.test_two_schemes)
+tool_test(NAME "a comparison counts no heartbeat, and its bundle is derived from its runs"
+  TIMEOUT 240 COMMAND comparison_bundle_test.py)
+tool_test(NAME "a comparison measures a stall from outside within 5 %" TIMEOUT 120 SLOW
+  COMMAND compare_benchmark_test.py Benchmark.test_a_stall_from_outside)
+tool_test(NAME "a comparison calls a signer overloaded that answers 429" TIMEOUT 180 SLOW
+  COMMAND compare_benchmark_test.py Benchmark.test_a_rate_limit)
+tool_test(NAME "the benchmark calls a group worse that fails over slower than one signer restarts"
+  TIMEOUT 1500 SLOW COMMAND compare_benchmark_test.py Benchmark.test_a_slow_failover)
 tool_test(NAME "what cannot be compared is refused before anything starts" TIMEOUT 60
   COMMAND compare_test.py Compare.test_what_cannot_be_compared)
 tool_test(NAME "one ledger with its log in a file pays under kills" TIMEOUT 240

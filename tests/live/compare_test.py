@@ -42,7 +42,8 @@ class Compare(unittest.TestCase):
         self.assertEqual(frost["failed"], 0)
         # The only signer is away for 700 ms and more each time, while clients ask.
         self.assertGreater(single["longest_stall_ms"], 700)
-        self.assertIn("times that of frost", single["sentence"])
+        self.assertIn("configured wait for a restart", single["sentence"])
+        self.assertNotIn("restart", frost["sentence"])
         rows = list(csv.DictReader((out / "compare.csv").read_text().splitlines()))
         self.assertEqual([r["name"] for r in rows], ["frost", "single"])
         self.assertEqual(int(rows[0]["settled"]), frost["settled"])
@@ -57,8 +58,9 @@ class Compare(unittest.TestCase):
         verdict = json.loads((folder / "verdict.json").read_text())
         self.assertEqual((verdict["verdict"], run["verdict"]), ("pass", "pass"))
         self.assertEqual(scheme["settled"], verdict["load"]["settled"])
-        self.assertEqual(scheme["p99_ms"]["disturbed"],
-                         verdict["latency_ms"]["withdrawal"]["disturbed"]["p99"])
+        stated = verdict["latency_ms"]["withdrawal"]["disturbed"]
+        measured = scheme["latency_ms"]["disturbed"]
+        self.assertEqual((measured["n"], measured["max"]), (stated["n"], stated["max"]))
         events = list(records(folder / "events.ndjson"))
         paid = list(records(folder / "state/transactions.ndjson"))
         self.assertEqual(set(scheme["txids"]), {t["txid"] for t in paid})

@@ -5,6 +5,7 @@ roulette_test(NAME test_check TIER unit
           check_token_key_test.cpp check_requirements_test.cpp check_headline_test.cpp
           check_power_loss_test.cpp check_lost_shares_test.cpp check_restores_test.cpp
           check_findings_test.cpp check_list_test.cpp check_cuts_test.cpp check_stalls_test.cpp
+          benchmark_test.cpp estimate_test.cpp
   LINK roulette_test_runs ${ROULETTE_ALLOCATOR})
 target_compile_definitions(test_check PRIVATE
   ROULETTE_EXPERIMENTS="${CMAKE_SOURCE_DIR}/chaos/experiments")

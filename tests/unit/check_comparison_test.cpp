@@ -1,8 +1,9 @@
-// The columns of a comparison, its intervals and its sentences, against values worked out by hand.
+// The columns of a comparison and its table, against values worked out by hand.
 #include <catch2/catch.hpp>
 
 #include "chaos/cluster/comparison/cluster_metrics.h"
 #include "chaos/engine/comparison/comparison.h"
+#include "chaos/engine/comparison/comparison_text.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::engine {
@@ -82,7 +83,7 @@ void add_traffic(cluster::History& history, const std::string& name, const std::
   history.events.traffic.push_back(traffic);
 }
 
-RunFigures figures(double stall_ms, std::uint64_t failed = 0, double disturbed_p99 = 30) {
+RunFigures figures(double stall_ms, std::uint64_t failed = 0) {
   RunFigures out;
   out.verdict = judge::VerdictKind::Pass;
   out.requested = 100;
@@ -90,13 +91,11 @@ RunFigures figures(double stall_ms, std::uint64_t failed = 0, double disturbed_p
   out.settled = 100 - failed;
   out.has_load = true;
   out.longest_stall_ms = stall_ms;
-  out.p99_ms = {20.0, disturbed_p99};
   return out;
 }
 
 Comparison comparison(const std::vector<RunFigures>& frost, const std::vector<RunFigures>& single) {
   Comparison out;
-  out.reference = "frost";
   out.late_ms = 1000;
   out.operations = "withdrawals";
   out.completion = "signature";
@@ -165,6 +164,20 @@ TEST_CASE("a fault's outage in a comparison is the one that the run's verdict st
   CHECK(out.longest_stall_ms == 900);
 }
 
+TEST_CASE("an outage includes the wait for a restart only if nothing succeeded meanwhile") {
+  cluster::History history = a_run();
+  add(history, "a", 3990, 4005);  // it was complete when the fault took effect
+  add(history, "b", 4100, 5300);
+  add_fault(history, "signer", 4000);
+  history.faults[0].reaped_us = 4'002'000;
+  history.faults[0].restarted_us = 5'000'000;
+  REQUIRE(measured(history).outages.size() == 1);
+  CHECK(measured(history).outages[0].ms == 1200);
+  CHECK(measured(history).outages[0].restart_ms == 900);
+  add(history, "c", 4050, 4080);
+  CHECK(measured(history).outages[0].restart_ms == 0);
+}
+
 TEST_CASE("late counts from the intended start, and only what was signed") {
   cluster::History history = a_run();
   add(history, "a", 2000, 2999);  // 999.5 ms after the intended start
@@ -209,47 +222,8 @@ TEST_CASE("messages are counted where they arrive, between signers and coordinat
   CHECK(says(measured(history).no_traffic, "signer-1"));
 }
 
-TEST_CASE("an interval is Student's over the repeats, and there is none of one") {
-  // Mean 12, deviation 2, t(2) = 4.303: 4.303 * 2 / sqrt(3).
-  const auto three = interval95({10, 12, 14});
-  REQUIRE(three.has_value());
-  CHECK(three->mean == Approx(12));
-  CHECK(*three->half_width == Approx(4.9687).epsilon(1e-4));
-  // Mean 3, deviation sqrt(2), t(1) = 12.706: 12.706 * sqrt(2) / sqrt(2).
-  CHECK(*interval95({2, 4})->half_width == Approx(12.706));
-  CHECK_FALSE(interval95({5})->half_width.has_value());
-  CHECK_FALSE(interval95({}).has_value());
-  CHECK(student_t975(30) == 2.042);
-  CHECK(student_t975(400) == 2.042);
-}
-
-TEST_CASE("a sentence says how much longer, and calls one run one run") {
-  const Comparison once = comparison({figures(100)}, {figures(700, 4)});
-  const std::string words = sentence_of(once, once.variants[1]);
-  CHECK(says(words, "4 of 100 withdrawals failed"));
-  CHECK(says(words, "7.0 times that of frost (one run each, no interval)"));
-  CHECK_FALSE(says(words, "no better"));
-  const std::string own = sentence_of(once, once.variants[0]);
-  CHECK(says(own, "none of 100 withdrawals failed"));
-  CHECK(says(own, "20.0 ms without faults, 30.0 ms under faults (ratio 1.50)"));
-  CHECK_FALSE(says(own, "times"));
-}
-
-TEST_CASE("a sentence can say that the threshold scheme did not help") {
-  const Comparison once = comparison({figures(700)}, {figures(100)});
-  CHECK(says(sentence_of(once, once.variants[1]), "frost was no better"));
-  const Comparison apart = comparison({figures(100), figures(102), figures(104)},
-                                      {figures(700), figures(705), figures(710)});
-  CHECK(says(sentence_of(apart, apart.variants[1]), "6.9 times that of frost;"));
-  const Comparison meeting = comparison({figures(100), figures(300)}, {figures(150), figures(400)});
-  CHECK(says(sentence_of(meeting, meeting.variants[1]), "not statistically significant"));
-  const Comparison worse = comparison({figures(700), figures(702), figures(704)},
-                                      {figures(100), figures(101), figures(102)});
-  CHECK(says(sentence_of(worse, worse.variants[1]), "frost was no better"));
-}
-
 TEST_CASE("repeats become one number as the column says, and a missing value stays missing") {
-  RunFigures first = figures(100, 1, 30), second = figures(300, 2, 50);
+  RunFigures first = figures(100, 1), second = figures(300, 2);
   first.messages = 10, first.bytes = 1000, second.no_traffic = "signer-1 tells nothing";
   first.txids = {"aa"}, second.txids = {"bb"};
   const Comparison both = comparison({first, second}, {});
@@ -259,8 +233,9 @@ TEST_CASE("repeats become one number as the column says, and a missing value sta
   CHECK(frost["failed"] == 3);
   CHECK(frost["settled"] == 197);
   CHECK(frost["longest_stall_ms"] == 300);
-  CHECK(frost["p99_ms"]["disturbed"] == 40);
-  CHECK(frost["p99_ratio"] == 2.0);  // of 1.5 and 2.5
+  CHECK(frost["p99_ms"]["disturbed"].is_null());
+  CHECK(frost["p99_ratio"].is_null());
+  CHECK(says(frost["sentence"].get<std::string>(), "3 of 200 withdrawals failed"));
   CHECK(frost["messages"].is_null());
   CHECK(frost["no_traffic"] == "signer-1 tells nothing");
   CHECK(frost["txids"].size() == 2);
@@ -282,8 +257,9 @@ TEST_CASE("a run whose load was not recorded has no longest stall in compare.jso
 }
 
 TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits 100 columns") {
-  RunFigures slow = figures(123'456, 99, 98'765);
-  slow.p50_ms = {12.3, 45'678.9};
+  RunFigures slow = figures(123'456, 99);
+  for (std::int64_t i = 0; i < 1000; ++i)
+    slow.latencies.disturbed.push_back({i * 10'000'000, 145'678.9});
   slow.verdict = judge::VerdictKind::Inconclusive;
   Comparison all = comparison({slow}, {slow});
   for (const char* name : {"musig2", "hsm", "a-variant-with-a-name-that-is-much-too-long"})
@@ -298,7 +274,7 @@ TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits
   const std::string table = comparison_table(all);
   CHECK(says(table, "baseline: frost (3 of 5)"));
   CHECK(says(table, "hsm: its key is in SoftHSM, a program on this machine that is reached"));
-  CHECK(says(table, "12.3/45679"));
+  CHECK(says(table, "145679 (145679-145679)"));
   std::size_t begin = 0;
   for (std::size_t end = 0; (end = table.find('\n', begin)) != std::string::npos; begin = end + 1) {
     INFO(table.substr(begin, end - begin));

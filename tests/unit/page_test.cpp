@@ -61,7 +61,7 @@ TEST_CASE("the first screen of a run that is not a pass never looks like one") {
   CHECK_THAT(first.next, Contains("Store it first."));
 }
 
-TEST_CASE("a comparison's page gives each variant's longest outage, and an endless one last") {
+TEST_CASE("a comparison's page gives each variant's longest outage, and marks an endless one") {
   chaos::engine::Comparison comparison;
   const auto add = [&](const char* name, std::initializer_list<double> outages, bool endless) {
     chaos::engine::VariantFigures& variant = comparison.variants.emplace_back();
@@ -78,8 +78,8 @@ TEST_CASE("a comparison's page gives each variant's longest outage, and an endle
   add("hsm", {650, 900}, false);
   add("group", {120, 80}, false);
   CHECK_THAT(chaos::engine::comparison_page(comparison),
-             Contains("was 120 ms for group, 900 ms for hsm, more than 10 ms for dead.") &&
-                 Contains("may be chance") && Contains("verdict pass"));
+             Contains("<td>&gt;10</td>") && Contains("<td>900</td>") && Contains("<td>120</td>") &&
+                 Contains("are not ranked") && Contains("verdict pass"));
   comparison.is_complete = false;
   CHECK_THAT(chaos::engine::comparison_page(comparison), Contains("verdict open"));
   comparison.variants[1].repeats[1].verdict = chaos::judge::VerdictKind::Fail;

@@ -83,7 +83,7 @@ std::vector<std::uint32_t> moments(const Experiment& e) {
 TEST_CASE("every scheme of the build is a variant, the file's own first, each in its shape") {
   const ComparePlan plan = compare_plan_of(kFile);
   CHECK(plan.variants.size() == crypto::all_schemes().size());
-  CHECK(plan.reference == "frost");
+  CHECK(plan.variants.front().name == "frost");
   CHECK(plan.variants.front().name == "frost");
   CHECK(chaos::cluster::cluster_plan(named(plan, "frost-tr").experiment).signers == 5);
   CHECK(chaos::cluster::cluster_plan(named(plan, "frost-tr").experiment).threshold == 3);
@@ -149,7 +149,7 @@ TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faul
 )"));
   REQUIRE(plan.variants.size() == 2);
   CHECK(plan.late_ms == 500);
-  CHECK(plan.reference == "redundant");
+  CHECK(plan.variants.front().name == "redundant");
   const Variant alone = named(plan, "alone");
   CHECK(chaos::cluster::cluster_plan(alone.experiment).log == "sqlite");
   CHECK(chaos::cluster::cluster_plan(alone.experiment).etcd == 0);
@@ -157,7 +157,8 @@ TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faul
   REQUIRE(alone.notes.size() == 1);
   CHECK(alone.notes[0].find("no etcd") != std::string::npos);
   CHECK(
-      compare_plan_of(with("    compare: {variants: [{name: a}, {name: b}]}\n"), {"b"}).reference ==
+      compare_plan_of(with("    compare: {variants: [{name: a}, {name: b}]}\n"), {"b"})
+          .variants.front().name ==
       "b");
 }
 

@@ -14,7 +14,6 @@
 
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
-#include "chaos/base/stats/median_interval.h"
 #include "chaos/base/stats/quantile.h"
 #include "common/runtime/environment.h"
 
@@ -121,18 +120,6 @@ TEST_CASE("a quantile is a measured value, and a median the mean of the two in t
     CHECK(stats::quantile(ranks, 0.5, stats::Tie::Upper) == n / 2 + 1);
     CHECK(stats::quantile(ranks, 0.99, stats::Tie::Upper) == n * 99 / 100 + 1);
     CHECK(stats::quantile(ranks, 1, stats::Tie::Upper) == n);
-  }
-}
-
-TEST_CASE("the confidence interval of a median has the ranks of the sign test") {
-  CHECK_FALSE(stats::median_interval({1, 2, 3, 4, 5}).has_value());
-  for (const auto& [count, rank] :
-       {std::pair(6U, 1U), {8U, 1U}, {9U, 2U}, {20U, 6U}, {100U, 40U}, {1000U, 469U}}) {
-    std::vector<double> ranks(count);
-    std::iota(ranks.rbegin(), ranks.rend(), 1.0);
-    const stats::ConfidenceInterval interval = stats::median_interval(ranks).value();
-    CHECK(interval.low == rank);
-    CHECK(interval.high == count + 1 - rank);
   }
 }
 

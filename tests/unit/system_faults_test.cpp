@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/engine/comparison/benchmark.h"
 #include "chaos/engine/comparison/comparison.h"
 #include "chaos/engine/comparison/system_variants.h"
 #include "chaos/engine/escalation/disturbance.h"
@@ -230,6 +231,26 @@ TEST_CASE("a system that lacks a target of the shared faults is not compared") {
              Catch::Contains("has no fault"));
   CHECK_THAT(chaos::engine::plan_system_compare({first, first}).error().message,
              Catch::Contains("rename one"));
+}
+
+TEST_CASE("a benchmark gives every system the same open load and kills, whatever its file has") {
+  using namespace chaos::engine;
+  json single = group(1, 1, kill(R"({"part": "relay"})"));
+  single["workload"]["clients"] = 3;
+  const std::vector<Experiment> files{valid(group(3, 2, ""), "group.yaml"),
+                                      valid(single, "hsm.yaml")};
+  const auto plan = plan_benchmark(files, {}, measured_load(16, 1, 0, 2000));
+  REQUIRE(plan.ok());
+  for (const Variant& variant : plan->variants) {
+    const Experiment& own = variant.experiment;
+    CHECK(std::pair(own.workload.rate_per_s, own.workload.clients) == std::pair(8.0, 0U));
+    CHECK(draw_schedule(own).instances.size() == 15);
+    CHECK(own.faults.at(0).recover.after_ms == 2000);
+  }
+  CHECK(victims_of(plan->variants.at(1).experiment) == Names(15, "m1"));
+  const auto step = plan_benchmark(files, {}, {0.5, 1});
+  REQUIRE(step.ok());
+  CHECK(step->variants.at(1).experiment.faults.empty());
 }
 
 TEST_CASE("a compared system that never answers again has an outage until the end") {

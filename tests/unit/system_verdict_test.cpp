@@ -77,7 +77,8 @@ TEST_CASE("a backlog counts in a payout service's recovery, although payments ke
 TEST_CASE("a comparison counts a system's operations that took longer than its limit") {
   const SystemRun run;
   const auto late = [&](std::uint32_t limit_ms) {
-    return chaos::engine::run_figures(run.path(), run.judged(), limit_ms).value().late;
+    const auto judged = chaos::judge::judge_folder_records(run.path());
+    return chaos::engine::run_figures(run.path(), judged.value(), limit_ms).late;
   };
   CHECK(late(0) == 3);
   CHECK(late(60'000) == 0);

@@ -281,8 +281,8 @@ void fill_ratios(StepsReport& report) {
         continue;
       std::vector<double> ratios;
       for (std::size_t i = 0; i < row.us.size(); ++i) ratios.push_back(row.us[i] / peer.us[i]);
-      report.ratios.push_back(
-          {row.step, row.t, stats::median(ratios), stats::median_interval(ratios)});
+      report.ratios.push_back({row.step, row.t, stats::median(ratios),
+                               stats::quantile_estimate(stats::each_alone(ratios), 0.5)});
     }
   }
 }

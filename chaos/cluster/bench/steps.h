@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/base/stats/median_interval.h"
+#include "chaos/base/stats/estimate.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::cluster::bench {
@@ -45,7 +45,7 @@ struct StepRatio {
   std::string step;
   std::uint16_t t = 1;
   double ratio = 0;  // frost / libsecp256k1 musig: the median of each repetition's own ratio
-  std::optional<stats::ConfidenceInterval> interval;
+  std::optional<stats::Estimate> interval;
 };
 
 struct StepsReport {

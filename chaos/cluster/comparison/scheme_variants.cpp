@@ -301,6 +301,13 @@ Result<std::vector<Wanted>> chosen(const std::vector<Wanted>& all,
 
 }  // namespace
 
+json fit_benchmark(json& extension) {
+  for (const char* key : {"require", "expect"}) extension.erase(key);
+  extension["workload"]["conflict_share"] = 0;
+  extension["blast_radius"] = {{"signers", 1}};
+  return {{"role", "signer"}, {"mode", "one"}};
+}
+
 Result<ComparePlan> plan_variants(const experiment::Experiment& file, const std::string& text,
                                   const std::vector<std::string>& schemes) {
   json document;
@@ -332,7 +339,6 @@ Result<ComparePlan> plan_variants(const experiment::Experiment& file, const std:
     refused += "\nnothing was run; to skip these variants, add --schemes " +
                joined(plan.variants, ",", &Variant::name);
   if (!refused.empty()) return Error{ErrorKind::Usage, refused};
-  plan.reference = plan.variants.front().name;
   if (cluster_plan(file).names_requirements) return plan;
   // The file names no requirements, so each variant has those that its own shape can trigger.
   for (Variant& variant : plan.variants) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "chaos/engine/comparison/compare.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 
@@ -27,5 +28,8 @@ namespace roulette::chaos::cluster {
 [[nodiscard]] Result<engine::ComparePlan> plan_variants(const experiment::Experiment& file,
                                                         const std::string& text,
                                                         const std::vector<std::string>& schemes);
+
+// See engine::VariantKind.
+[[nodiscard]] json fit_benchmark(json& extension);
 
 }  // namespace roulette::chaos::cluster

@@ -1,3 +1,3 @@
 # The variants of one experiment, and their metrics side by side. Pure.
-chaos_module(compare.cpp comparison.cpp comparison_page.cpp comparison_report.cpp
-  system_variants.cpp)
+chaos_module(UNIT comparison benchmark.cpp compare.cpp comparison.cpp comparison_page.cpp
+  comparison_report.cpp comparison_text.cpp latency_chart.cpp statistics.cpp system_variants.cpp)

@@ -25,9 +25,8 @@ struct Variant {
 struct ComparePlan {
   experiment::Experiment experiment;  // the file
   Hash32 schedule_hash{};  // of the file's own cluster; each variant's run has its own besides
-  std::string reference;  // the variant that the others are held against
   std::uint32_t late_ms = 1000;
-  std::vector<Variant> variants;
+  std::vector<Variant> variants;  // the others are held against the first
 };
 
 struct CompareChoice {

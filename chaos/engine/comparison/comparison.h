@@ -1,7 +1,6 @@
-// What one run of a comparison measured, and what several of them say together: columns, intervals
-// over the repeats, one sentence a variant.
+// What the runs of a comparison measured, and the files that show it.
 //
-// Invariant: every number is taken from a run's records (docs/reference/records.md 5 defines each
+// Invariant: every number is taken from a run's records (docs/reference/comparison.md defines each
 // column); one that the records do not hold is null with its reason, never zero. A sentence states
 // only what its numbers show, also where they show that a spare signer did not help.
 #pragma once
@@ -12,19 +11,26 @@
 #include <string>
 #include <vector>
 
-#include "chaos/judge/outages.h"
-#include "chaos/judge/run_records.h"
-#include "chaos/judge/verdict.h"
+#include "chaos/judge/judged_run.h"
 
 namespace roulette::chaos::engine {
 
-struct Pair {  // milliseconds, of the phase before the first fault and of the one with faults
-  std::optional<double> undisturbed, disturbed;
-};
+inline constexpr char kComparisonFile[] = "compare.json";
 
 struct BlowStall {
   double ms = 0;
   bool to_the_end = false;  // no operation succeeded afterwards
+};
+
+// The longest outage that began between one proven fault and the next.
+struct FaultOutage {
+  std::string victims;
+  std::int64_t at_us = 0;
+  double ms = 0;
+  // Of `ms`, the time before its victim was started again or resumed. 0 if the service worked
+  // without the victim. A failover may have needed that time anyway.
+  double restart_ms = 0;
+  bool to_the_end = false;
 };
 
 // One run.
@@ -32,7 +38,11 @@ struct RunFigures {
   std::string folder;
   judge::VerdictKind verdict = judge::VerdictKind::Inconclusive;
   std::string why;  // the gravest reason, where it is no pass
+  bool only_too_slow = false;  // an overload alone can cause each of its violations
+  bool load_lowered = false;   // the system asked for that, so fewer requests were sent
   std::string schedule_hash;
+  double rate_per_s = 0;
+  std::uint32_t clients = 0;
   std::uint64_t requested = 0, settled = 0, failed = 0, late = 0, refused = 0, rejected = 0;
   std::uint64_t faults_proven = 0, signatures = 0;
   double availability = 0;
@@ -40,44 +50,33 @@ struct RunFigures {
   bool has_load = false;            // else no outage was measured
   bool stalled_to_the_end = false;  // no operation succeeded after that outage
   std::map<std::string, BlowStall> stall_by_blow;  // "signer restart", "ledger wiped"
-  Pair p50_ms, p99_ms;
+  std::vector<FaultOutage> outages;                // in the order of time
+  std::string latency_of;                          // "request to signature"
+  judge::PhaseSamples latencies;                   // without heartbeats and the warm-up
+  double stalled_share = 0;                        // of the load's time, the machine stalled
   std::map<std::string, judge::Quantiles> recovery_ms;
   std::optional<std::uint64_t> messages, bytes;
   std::string no_traffic;  // why not
   std::optional<double> cpu_us_per_signature;
   std::string no_cpu;
   std::vector<std::string> txids;  // of what was paid, as the chain shows it
-  [[nodiscard]] std::optional<double> p99_ratio() const;  // disturbed / undisturbed
 };
 
-// Of a finished run's folder, judged already.
-[[nodiscard]] Result<RunFigures> run_figures(const std::string& run_dir,
-                                             const judge::Verdict& verdict, std::uint32_t late_ms);
-// Sets the longest outage, and the longest after each kind of fault. `stated` are the verdict's
-// outages; that of another fault is the longest one that begins before the next fault.
+[[nodiscard]] RunFigures run_figures(const std::string& run_dir, const judge::JudgedRun& run,
+                                     std::uint32_t late_ms);
+// Sets the longest outage, and the longest after each fault and each kind of fault. That of a kind
+// is from `stated`, the verdict's outages, if they have it.
 using FaultName = std::string (*)(const judge::FaultRecord&);
 void note_outages(const judge::RunRecords& records,
                   const std::vector<judge::ServiceOutage>& outages,
                   const std::vector<judge::Outage>& stated, FaultName name_of, RunFigures& out);
-
-// The mean of n values with the interval that holds it with 95 % (Student's t, n - 1 degrees);
-// nothing of no values, and no interval of one.
-struct Interval95 {
-  std::size_t n = 0;
-  double mean = 0;
-  std::optional<double> half_width;
-  [[nodiscard]] double low() const { return mean - half_width.value_or(0); }
-  [[nodiscard]] double high() const { return mean + half_width.value_or(0); }
-};
-[[nodiscard]] std::optional<Interval95> interval95(const std::vector<double>& values);
-// The value that t does not exceed in 97.5 % of all cases.
-[[nodiscard]] double student_t975(std::size_t degrees);
 
 struct VariantFigures {
   std::string name, scheme, shape;
   std::vector<std::string> notes;
   std::vector<RunFigures> repeats;
   std::string caveat = {};  // what limits its figures on this machine, for the table
+  std::vector<RunFigures> rate_steps = {};  // the runs without faults of benchmark.h
 };
 struct UnrunVariant {
   std::string name, why;
@@ -88,19 +87,23 @@ struct Comparison {
   std::string schedule_hash;
   std::uint32_t late_ms = 0;
   std::string operations = "operations", completion = "operation";  // for the sentences
-  std::string reference;  // a variant's name
-  std::string machine_json;  // an object
-  std::vector<VariantFigures> variants;
+  std::string machine_json;              // an object
+  std::vector<VariantFigures> variants;  // the first is the reference
   std::vector<UnrunVariant> not_run;
   bool is_complete = true;  // each planned run of `variants` has its figures, and none was stopped
 };
 
 [[nodiscard]] std::string comparison_json(const Comparison& comparison);
+// All but the figures, of what comparison_json() wrote. Each run has only its folder.
+[[nodiscard]] Result<Comparison> read_comparison(std::string_view text);
 [[nodiscard]] std::string comparison_csv(const Comparison& comparison);
-[[nodiscard]] std::string comparison_table(const Comparison& comparison);
 [[nodiscard]] std::string comparison_page(const Comparison& comparison);  // HTML
-[[nodiscard]] std::string sentence_of(const Comparison& comparison, const VariantFigures& variant);
-// The gravest over all runs: fail, then inconclusive.
+// By name: compare.json, compare.csv, compare.txt and report.html.
+[[nodiscard]] std::map<std::string, std::string> comparison_files(const Comparison& comparison);
+
+// The gravest of its runs: fail, then inconclusive, which is also that of a variant without runs.
+// A step of the rate counts only if it failed, and not just by its overload.
+[[nodiscard]] judge::VerdictKind variant_verdict(const VariantFigures& variant);
 [[nodiscard]] judge::VerdictKind comparison_verdict(const Comparison& comparison);
 
 }  // namespace roulette::chaos::engine

@@ -1,12 +1,15 @@
-// compare.json, its table, its CSV and its sentences: see comparison.h.
+// compare.json and compare.csv: see comparison.h.
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <functional>
 
 #include "chaos/base/stats/quantile.h"
 #include "chaos/base/text/csv_text.h"
+#include "chaos/base/text/shallow_json.h"
+#include "chaos/engine/comparison/benchmark.h"
 #include "chaos/engine/comparison/comparison.h"
+#include "chaos/engine/comparison/comparison_text.h"
+#include "chaos/engine/comparison/statistics.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -17,86 +20,76 @@ namespace {
 using Json = ordered_json;
 using Value = std::optional<double>;
 
-// One number of one run. How repeats become one number of the variant stands beside it.
-enum class Over : std::uint8_t { Sum, Mean, Median, Most };
-struct Column {
-  const char* name;
-  Over over;
-  Value (*of)(const RunFigures&);
-};
-
-Value count_value(std::uint64_t n) {
-  return static_cast<double>(n);
-}
-
-constexpr std::array<Column, 15> kColumns{{
-    {"settled", Over::Sum, [](const RunFigures& r) { return count_value(r.settled); }},
-    {"failed", Over::Sum, [](const RunFigures& r) { return count_value(r.failed); }},
-    {"late", Over::Sum, [](const RunFigures& r) { return count_value(r.late); }},
-    {"refused", Over::Sum, [](const RunFigures& r) { return count_value(r.refused); }},
-    {"availability", Over::Mean, [](const RunFigures& r) { return Value(r.availability); }},
-    {"longest_stall_ms", Over::Most,
-     [](const RunFigures& r) { return r.has_load ? Value(r.longest_stall_ms) : Value(); }},
-    {"p50_undisturbed_ms", Over::Median, [](const RunFigures& r) { return r.p50_ms.undisturbed; }},
-    {"p50_disturbed_ms", Over::Median, [](const RunFigures& r) { return r.p50_ms.disturbed; }},
-    {"p99_undisturbed_ms", Over::Median, [](const RunFigures& r) { return r.p99_ms.undisturbed; }},
-    {"p99_disturbed_ms", Over::Median, [](const RunFigures& r) { return r.p99_ms.disturbed; }},
-    {"p99_ratio", Over::Median, [](const RunFigures& r) { return r.p99_ratio(); }},
-    {"messages", Over::Sum,
-     [](const RunFigures& r) { return r.messages ? count_value(*r.messages) : Value(); }},
-    {"bytes", Over::Sum,
-     [](const RunFigures& r) { return r.bytes ? count_value(*r.bytes) : Value(); }},
-    {"cpu_us_per_signature", Over::Median,
-     [](const RunFigures& r) { return r.cpu_us_per_signature; }},
-    {"signatures", Over::Sum, [](const RunFigures& r) { return count_value(r.signatures); }},
-}};
-
-const Column& column(const std::string& name) {
-  return *std::find_if(kColumns.begin(), kColumns.end(),
-                       [&](const Column& c) { return name == c.name; });
-}
-
-// Of all repeats, or nothing when one of them has no value: a sum over some is no sum.
-std::optional<std::vector<double>> values(const VariantFigures& variant, const Column& column) {
+// Of all runs, or nothing when one of them has no value: a sum over some is no sum.
+template <auto kMember>
+std::optional<std::vector<double>> of_each(Runs runs) {
   std::vector<double> out;
-  for (const RunFigures& run : variant.repeats) {
-    const Value value = column.of(run);
+  for (const RunFigures& run : runs) {
+    const Value value = run.*kMember;
     if (!value) return std::nullopt;
     out.push_back(*value);
   }
-  if (out.empty()) return std::nullopt;
+  return out.empty() ? std::nullopt : std::optional(out);
+}
+
+template <auto kMember>
+Value sum(Runs runs) {
+  const auto all = of_each<kMember>(runs);
+  if (!all) return std::nullopt;
+  double out = 0;
+  for (const double value : *all) out += value;
   return out;
 }
 
-Value over_repeats(const VariantFigures& variant, const Column& column) {
-  const auto all = values(variant, column);
-  if (!all) return std::nullopt;
-  double sum = 0;
-  for (const double value : *all) sum += value;
-  switch (column.over) {
-    case Over::Sum: return sum;
-    case Over::Mean: return sum / static_cast<double>(all->size());
-    case Over::Median: return stats::median(*all);
-    case Over::Most: return *std::max_element(all->begin(), all->end());
-  }
-  return std::nullopt;
+template <auto kPercentile, const LatencyPhase& kPhase>
+Value percentile(Runs runs) {
+  const auto estimate = latency_figures(runs, kPhase).*kPercentile;
+  return estimate ? Value(estimate->value) : std::nullopt;
 }
 
-Value over_repeats(const VariantFigures& variant, const char* name) {
-  return over_repeats(variant, column(name));
+Value p99_ratio(Runs runs) {
+  const Value calm = percentile<&LatencyFigures::p99, kWithoutFaults>(runs);
+  const Value disturbed = percentile<&LatencyFigures::p99, kUnderFaults>(runs);
+  return calm > 0.0 && disturbed ? Value(*disturbed / *calm) : std::nullopt;
 }
 
-std::optional<Interval95> interval_of(const VariantFigures& variant, const char* name) {
-  const auto all = values(variant, column(name));
-  return all ? interval95(*all) : std::nullopt;
+Value availability(Runs runs) {
+  const Value all = sum<&RunFigures::availability>(runs);
+  return all ? Value(*all / static_cast<double>(runs.size())) : std::nullopt;
 }
 
-std::string text(double value, int digits) {
-  return formatted("%.*f", digits, value);
+Value longest_stall_ms(Runs runs) {
+  const std::optional<BlowStall> longest = longest_stall(runs);
+  return longest ? Value(longest->ms) : std::nullopt;
 }
-std::string text(const Value& value, int digits) {
-  return value ? text(*value, digits) : "-";
+
+Value cpu_us_per_signature(Runs runs) {
+  const auto all = of_each<&RunFigures::cpu_us_per_signature>(runs);
+  return all ? Value(stats::median(*all)) : std::nullopt;
 }
+
+// One number of one run, or of all runs of a variant.
+struct Column {
+  const char* name;
+  Value (*of)(Runs);
+};
+constexpr std::array<Column, 15> kColumns{{
+    {"settled", sum<&RunFigures::settled>},
+    {"failed", sum<&RunFigures::failed>},
+    {"late", sum<&RunFigures::late>},
+    {"refused", sum<&RunFigures::refused>},
+    {"availability", availability},
+    {"longest_stall_ms", longest_stall_ms},
+    {"p50_undisturbed_ms", percentile<&LatencyFigures::p50, kWithoutFaults>},
+    {"p50_disturbed_ms", percentile<&LatencyFigures::p50, kUnderFaults>},
+    {"p99_undisturbed_ms", percentile<&LatencyFigures::p99, kWithoutFaults>},
+    {"p99_disturbed_ms", percentile<&LatencyFigures::p99, kUnderFaults>},
+    {"p99_ratio", p99_ratio},
+    {"messages", sum<&RunFigures::messages>},
+    {"bytes", sum<&RunFigures::bytes>},
+    {"cpu_us_per_signature", cpu_us_per_signature},
+    {"signatures", sum<&RunFigures::signatures>},
+}};
 
 Json json_of(const Value& value) {
   return value ? Json(*value) : Json(nullptr);
@@ -105,348 +98,154 @@ Json whole(const Value& value) {
   return value ? Json(static_cast<std::uint64_t>(std::llround(*value))) : Json(nullptr);
 }
 
-Json json_of(const Interval95& i) {
-  Json out{{"n", i.n}, {"mean", i.mean}};
-  if (i.half_width) {
-    out["low"] = i.low();
-    out["high"] = i.high();
-  } else {
-    out["note"] = "n=1, no interval";
+// The last digits of an interval depend on the machine's mathematical library, and `verify`
+// compares bytes.
+double rounded(double value) {
+  return std::round(value * 1e4) / 1e4;
+}
+
+Json json_of(const std::optional<stats::Estimate>& one) {
+  if (!one) return nullptr;
+  return {{"value", one->value}, {"low", one->low}, {"high", one->high}};
+}
+
+Json interval_over_runs(Runs runs, const Column& column) {
+  std::vector<double> values;
+  for (const RunFigures& run : runs) {
+    const Value value = column.of({&run, 1});
+    if (!value) return nullptr;
+    values.push_back(*value);
   }
-  return out;
+  if (values.empty()) return nullptr;
+  const auto mean = stats::mean_estimate(stats::each_alone(values));
+  if (!mean) return {{"n", 1}, {"mean", values.front()}, {"note", "n=1, no interval"}};
+  return {{"n", values.size()},
+          {"mean", rounded(mean->value)},
+          {"low", rounded(mean->low)},
+          {"high", rounded(mean->high)}};
 }
 
-Json json_of(const std::map<std::string, judge::Quantiles>& by_role) {
-  Json out = Json::object();
-  for (const auto& [role, q] : by_role)
-    out[role] = {{"n", q.n}, {"p50", q.p50}, {"p99", q.p99}, {"max", q.max}};
-  return out;
-}
-
-Json json_of(const std::map<std::string, BlowStall>& by_blow) {
-  Json out = Json::object();
-  for (const auto& [blow, stall] : by_blow)
-    out[blow] = {{"ms", stall.ms}, {"to_the_end", stall.to_the_end}};
-  return out;
-}
-
-Json pair_of(const Value& undisturbed, const Value& disturbed) {
-  return {{"undisturbed", json_of(undisturbed)}, {"disturbed", json_of(disturbed)}};
-}
-
-Json json_of(const RunFigures& r) {
-  Json out{{"folder", r.folder},
-           {"verdict", judge::verdict_name(r.verdict)},
-           {"why", r.why},
-           {"schedule_hash", r.schedule_hash},
-           {"requested", r.requested},
-           {"settled", r.settled},
-           {"failed", r.failed},
-           {"late", r.late},
-           {"refused", r.refused},
-           {"rejected", r.rejected},
-           {"faults", r.faults_proven},
-           {"availability", r.availability},
-           {"longest_stall_ms", json_of(column("longest_stall_ms").of(r))},
-           {"stalled_to_the_end", r.stalled_to_the_end},
-           {"stall_by_blow", json_of(r.stall_by_blow)},
-           {"p50_ms", pair_of(r.p50_ms.undisturbed, r.p50_ms.disturbed)},
-           {"p99_ms", pair_of(r.p99_ms.undisturbed, r.p99_ms.disturbed)},
-           {"p99_ratio", json_of(r.p99_ratio())},
-           {"recovery_ms", json_of(r.recovery_ms)},
-           {"messages", r.messages ? Json(*r.messages) : Json(nullptr)},
-           {"bytes", r.bytes ? Json(*r.bytes) : Json(nullptr)},
-           {"signatures", r.signatures},
-           {"cpu_us_per_signature", json_of(r.cpu_us_per_signature)}};
-  if (!r.no_traffic.empty()) out["no_traffic"] = r.no_traffic;
-  if (!r.no_cpu.empty()) out["no_cpu"] = r.no_cpu;
-  return out;
-}
-
-// The worst of the repeats' quantiles is said; what a run measured stands with the run.
-std::map<std::string, judge::Quantiles> recoveries(const VariantFigures& variant) {
-  std::map<std::string, judge::Quantiles> out;
-  for (const RunFigures& run : variant.repeats) {
+// The worst of the runs' quantiles is said; what a run measured stands with the run.
+Json recoveries(Runs runs) {
+  std::map<std::string, judge::Quantiles> by_role;
+  for (const RunFigures& run : runs) {
     for (const auto& [role, q] : run.recovery_ms) {
-      judge::Quantiles& most = out[role];
+      judge::Quantiles& most = by_role[role];
       most.n += q.n;
       most.p50 = std::max(most.p50, q.p50);
       most.p99 = std::max(most.p99, q.p99);
       most.max = std::max(most.max, q.max);
     }
   }
+  Json out = Json::object();
+  for (const auto& [role, q] : by_role)
+    out[role] = {{"n", q.n}, {"p50", q.p50}, {"p99", q.p99}, {"max", q.max}};
   return out;
 }
 
-std::map<std::string, BlowStall> stalls_by_blow(const VariantFigures& variant) {
-  std::map<std::string, BlowStall> out;
-  for (const RunFigures& run : variant.repeats) {
-    for (const auto& [blow, stall] : run.stall_by_blow) {
-      BlowStall& most = out[blow];
-      most.ms = std::max(most.ms, stall.ms);
-      most.to_the_end = most.to_the_end || stall.to_the_end;
-    }
+void add_latencies(Runs runs, Json& out) {
+  for (const char* key : {"p50_ms", "p99_ms", "latency_ms"}) out[key] = Json::object();
+  for (const LatencyPhase& phase : kLatencyPhases) {
+    const LatencyFigures one = latency_figures(runs, phase);
+    out["p50_ms"][phase.key] = one.p50 ? Json(one.p50->value) : Json(nullptr);
+    out["p99_ms"][phase.key] = one.p99 ? Json(one.p99->value) : Json(nullptr);
+    out["latency_ms"][phase.key] = {{"n", one.n},
+                                    {"unanswered", one.unanswered},
+                                    {"p50", json_of(one.p50)},
+                                    {"p95", json_of(one.p95)},
+                                    {"p99", json_of(one.p99)},
+                                    {"max", one.n > 0 ? Json(one.max) : Json(nullptr)}};
   }
-  return out;
+  out["p99_ratio"] = json_of(p99_ratio(runs));
 }
 
-std::string first_reason(const VariantFigures& variant, std::string RunFigures::*why) {
-  for (const RunFigures& run : variant.repeats)
-    if (!(run.*why).empty()) return run.*why;
-  return "";
+Json outages_json(Runs runs) {
+  const OutageFigures one = outage_figures(runs);
+  if (one.n == 0) return nullptr;
+  return {{"n", one.n},
+          {"mean", rounded(one.mean)},
+          {"low", one.estimate ? Json(rounded(one.estimate->low)) : Json(nullptr)},
+          {"high", one.estimate ? Json(rounded(one.estimate->high)) : Json(nullptr)},
+          {"restart", rounded(one.mean_restart)},
+          {"max", one.max},
+          {"to_the_end", one.to_the_end}};
+}
+
+// The keys that a variant and each of its runs have.
+void add_figures(Runs runs, Json& out) {
+  for (const Column& count : std::span(kColumns).first(4)) out[count.name] = whole(count.of(runs));
+  out["availability"] = json_of(availability(runs));
+  out["longest_stall_ms"] = json_of(longest_stall_ms(runs));
+  out["stall_by_blow"] = Json::object();
+  for (const auto& [blow, stall] : longest_stalls(runs))
+    out["stall_by_blow"][blow] = {{"ms", stall.ms}, {"to_the_end", stall.to_the_end}};
+  out["outage_ms"] = outages_json(runs);
+  add_latencies(runs, out);
+  out["recovery_ms"] = recoveries(runs);
+  out["messages"] = whole(sum<&RunFigures::messages>(runs));
+  out["bytes"] = whole(sum<&RunFigures::bytes>(runs));
+  out["cpu_us_per_signature"] = json_of(cpu_us_per_signature(runs));
+  for (const RunFigures& run : runs) {
+    if (!run.no_traffic.empty()) out["no_traffic"] = run.no_traffic;
+    if (!run.no_cpu.empty()) out["no_cpu"] = run.no_cpu;
+    if (const std::string why = overload_of(run); !why.empty()) out["overloaded"] = why;
+  }
+}
+
+Json json_of(const std::vector<RunFigures>& runs) {
+  Json all = Json::array();
+  for (const RunFigures& r : runs) {
+    Json out{{"folder", r.folder},
+             {"verdict", judge::verdict_name(r.verdict)},
+             {"why", r.why},
+             {"schedule_hash", r.schedule_hash},
+             {"rate_per_s", r.rate_per_s},
+             {"requested", r.requested},
+             {"rejected", r.rejected},
+             {"faults", r.faults_proven},
+             {"signatures", r.signatures},
+             {"stalled_to_the_end", r.stalled_to_the_end}};
+    add_figures({&r, 1}, out);
+    all.push_back(std::move(out));
+  }
+  return all;
 }
 
 Json json_of(const Comparison& comparison, const VariantFigures& variant) {
-  const auto value = [&](const char* name) { return over_repeats(variant, name); };
-  Json out{{"scheme", variant.scheme}, {"name", variant.name}, {"shape", variant.shape}};
-  for (const char* count : {"settled", "failed", "late", "refused"})
-    out[count] = whole(value(count));
-  out["availability"] = json_of(value("availability"));
-  out["longest_stall_ms"] = json_of(value("longest_stall_ms"));
-  out["stall_by_blow"] = json_of(stalls_by_blow(variant));
-  out["p50_ms"] = pair_of(value("p50_undisturbed_ms"), value("p50_disturbed_ms"));
-  out["p99_ms"] = pair_of(value("p99_undisturbed_ms"), value("p99_disturbed_ms"));
-  out["p99_ratio"] = json_of(value("p99_ratio"));
-  out["recovery_ms"] = json_of(recoveries(variant));
-  out["messages"] = whole(value("messages"));
-  out["bytes"] = whole(value("bytes"));
-  if (const auto why = first_reason(variant, &RunFigures::no_traffic); !why.empty())
-    out["no_traffic"] = why;
-  out["cpu_us_per_signature"] = json_of(value("cpu_us_per_signature"));
-  if (const auto why = first_reason(variant, &RunFigures::no_cpu); !why.empty())
-    out["no_cpu"] = why;
+  Json out{{"scheme", variant.scheme},
+           {"name", variant.name},
+           {"shape", variant.shape},
+           {"verdict", judge::verdict_name(variant_verdict(variant))}};
+  add_figures(variant.repeats, out);
+  const bool is_reference = &variant == &comparison.variants.front();
+  out["rank"] = is_reference ? "reference" : rank_name(ranking_of(comparison, variant).rank);
   out["txids"] = Json::array();
   for (const RunFigures& run : variant.repeats) {
     for (const std::string& txid : run.txids) out["txids"].push_back(txid);
   }
   out["intervals"] = Json::object();
-  for (const Column& c : kColumns) {
-    const auto interval = interval_of(variant, c.name);
-    out["intervals"][c.name] = interval ? json_of(*interval) : Json(nullptr);
-  }
+  for (const Column& c : kColumns)
+    out["intervals"][c.name] = interval_over_runs(variant.repeats, c);
   out["notes"] = variant.notes;
-  out["sentence"] = sentence_of(comparison, variant);
-  out["repeats"] = Json::array();
-  for (const RunFigures& run : variant.repeats) out["repeats"].push_back(json_of(run));
+  out["caveat"] = variant.caveat;
+  out["sentence"] = sentence_of(comparison, variant) +
+                    (is_reference ? "" : " " + ranking_words(comparison, variant) + ".");
+  out["rate_steps"] = json_of(variant.rate_steps);
+  out["repeats"] = json_of(variant.repeats);
   return out;
 }
 
-const VariantFigures* reference_of(const Comparison& comparison) {
-  for (const VariantFigures& variant : comparison.variants)
-    if (variant.name == comparison.reference) return &variant;
-  return nullptr;
-}
-
-bool stalled_to_the_end(const VariantFigures& variant) {
-  return std::any_of(variant.repeats.begin(), variant.repeats.end(),
-                     [](const RunFigures& r) { return r.stalled_to_the_end; });
-}
-
-std::uint64_t requested(const VariantFigures& variant) {
-  std::uint64_t sum = 0;
-  for (const RunFigures& run : variant.repeats) sum += run.requested;
-  return sum;
-}
-
-// "longest outage 812 ms", as in the table. Repeats are compared by their mean.
-std::string stall_words(const VariantFigures& variant) {
-  const auto interval = interval_of(variant, "longest_stall_ms");
-  if (!interval) return "no outage was measured";
-  std::string out = "longest outage " + text(over_repeats(variant, "longest_stall_ms"), 0) + " ms";
-  if (stalled_to_the_end(variant)) out += ", not over when the run ended";
-  if (interval->half_width)
-    out += "; mean of the runs " + text(interval->mean, 0) +
-           " ms (95 %: " + text(std::max(0.0, interval->low()), 0) + " to " +
-           text(interval->high(), 0) + ", n=" + std::to_string(interval->n) + ")";
-  return out;
-}
-
-std::string outcome_words(const Comparison& comparison, const VariantFigures& variant) {
-  const auto count = [&](const char* name) {
-    return text(over_repeats(variant, name).value_or(0), 0);
-  };
-  std::string out = count("failed") == "0" ? "none" : count("failed");
-  out += " of " + std::to_string(requested(variant)) + " " + comparison.operations + " failed";
-  if (count("late") != "0")
-    out += ", " + count("late") + " were signed later than " + std::to_string(comparison.late_ms) +
-           " ms";
-  return out;
-}
-
-std::string latency_words(const VariantFigures& variant) {
-  const Value ratio = over_repeats(variant, "p99_ratio");
-  if (!ratio) return "";
-  return "; median " + text(over_repeats(variant, "p50_undisturbed_ms"), 1) + " ms, " +
-         text(over_repeats(variant, "p50_disturbed_ms"), 1) + " ms under faults; p99 " +
-         text(over_repeats(variant, "p99_undisturbed_ms"), 1) + " ms without faults, " +
-         text(over_repeats(variant, "p99_disturbed_ms"), 1) + " ms under faults (ratio " +
-         text(*ratio, 2) + ")";
-}
-
-// What the stalls say of two variants. Intervals that meet say nothing; without intervals the
-// figures are those of one run, and are called so.
-std::string against(const VariantFigures& variant, const VariantFigures& reference) {
-  const auto own = interval_of(variant, "longest_stall_ms");
-  const auto other = interval_of(reference, "longest_stall_ms");
-  if (!own || !other || other->mean <= 0)
-    return "its outage cannot be compared with that of " + reference.name;
-  const double ratio = own->mean / other->mean;
-  const std::string times = text(ratio, 1) + " times that of " + reference.name;
-  const std::string no_worse = ratio > 1 ? "" : ": " + reference.name + " was no better";
-  if (own->half_width && other->half_width) {
-    const bool apart = own->low() > other->high() || own->high() < other->low();
-    if (!apart)
-      return times +
-             ", which is not statistically significant with this many repeats: " + reference.name +
-             " is not shown to be better";
-  } else {
-    const std::string once = " (one run each, no interval)";
-    return times + once + no_worse;
-  }
-  return times + no_worse;
-}
-
-std::string padded(const std::string& cell, std::size_t width, bool left) {
-  if (cell.size() >= width) return cell;
-  const std::string space(width - cell.size(), ' ');
-  return left ? cell + space : space + cell;
-}
-
-using TableRows = std::vector<std::vector<std::string>>;
-constexpr std::size_t kTableColumns = 100;    // of a terminal, and of what is pasted into a mail
-constexpr std::size_t kMostNameColumns = 24;  // so that a row fits
-
-// Columns as wide as their widest cell; the first one begins at the left.
-std::string aligned(const TableRows& rows) {
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string out;
-  for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i)
-      out += (i == 0 ? "" : "  ") + padded(row[i], widths[i], i == 0);
-    out += "\n";
-  }
-  return out;
-}
-
-// Inconclusive for a variant without runs.
-judge::VerdictKind worst_verdict(const VariantFigures& variant) {
-  judge::VerdictKind worst =
-      variant.repeats.empty() ? judge::VerdictKind::Inconclusive : judge::VerdictKind::Pass;
-  for (const RunFigures& run : variant.repeats)
-    if (judge::is_worse(run.verdict, worst)) worst = run.verdict;
-  return worst;
-}
-
-// "12.3/145": undisturbed, under faults.
-std::string both(const VariantFigures& variant, const char* undisturbed, const char* disturbed) {
-  const auto one = [&](const char* name) {
-    const Value value = over_repeats(variant, name);
-    return text(value, value.value_or(0) < 100 ? 1 : 0);
-  };
-  return one(undisturbed) + "/" + one(disturbed);
-}
-
-// What fits beside each other; the CSV has every column of every run.
-std::vector<std::string> row_of(const VariantFigures& v) {
-  const auto value = [&](const char* name) { return over_repeats(v, name); };
-  return {v.name.size() > kMostNameColumns ? v.name.substr(0, kMostNameColumns - 2) + ".." : v.name,
-          v.repeats.empty() ? "-" : judge::verdict_name(worst_verdict(v)),
-          text(value("settled"), 0),
-          text(value("failed"), 0),
-          text(value("late"), 0),
-          text(value("longest_stall_ms"), 0),
-          both(v, "p50_undisturbed_ms", "p50_disturbed_ms"),
-          both(v, "p99_undisturbed_ms", "p99_disturbed_ms")};
-}
-
-// Words on as many lines as they need; the later ones stand in a little.
-std::string wrapped(const std::string& words) {
-  std::string out, line;
-  std::size_t begin = 0;
-  while (begin < words.size()) {
-    const std::size_t end = std::min(words.find(' ', begin), words.size());
-    const std::string word = words.substr(begin, end - begin);
-    begin = end + 1;
-    if (!line.empty() && line.size() + 1 + word.size() > kTableColumns) {
-      out += line + "\n";
-      line = "   ";
-    }
-    line += (line.empty() ? "" : " ") + word;
-  }
-  return out + line + "\n";
-}
-
-// One column a variant, one row a kind of blow.
-TableRows blow_rows(const Comparison& comparison) {
-  std::map<std::string, std::vector<std::string>> cells;
-  for (std::size_t i = 0; i < comparison.variants.size(); ++i) {
-    for (const auto& [blow, stall] : stalls_by_blow(comparison.variants[i])) {
-      auto& row = cells[blow];
-      row.resize(comparison.variants.size(), "-");
-      row[i] = (stall.to_the_end ? ">" : "") + text(stall.ms, 0);
-    }
-  }
-  TableRows out{{"fault"}};
-  for (const VariantFigures& variant : comparison.variants) out[0].push_back(variant.name);
-  for (const auto& [blow, row] : cells) {
-    out.push_back({blow});
-    out.back().insert(out.back().end(), row.begin(), row.end());
-  }
+std::vector<RunFigures> folders_of(const Json& runs) {
+  std::vector<RunFigures> out;
+  for (const Json& run : runs) out.emplace_back().folder = run.at("folder").get<std::string>();
   return out;
 }
 
 std::string csv_number(const Value& value) {
-  if (!value) return "";
-  return *value == std::floor(*value) ? text(*value, 0) : text(*value, 6);
+  return value ? formatted("%.*f", *value == std::floor(*value) ? 0 : 6, *value) : "";
 }
 
 }  // namespace
-
-double student_t975(std::size_t degrees) {
-  // Two-sided 95 %, degrees 1 to 30 (any table of the distribution); beyond, the value of 30 is on
-  // the safe side.
-  constexpr std::array<double, 30> kTable{
-      12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228,
-      2.201,  2.179, 2.160, 2.145, 2.131, 2.120, 2.110, 2.101, 2.093, 2.086,
-      2.080,  2.074, 2.069, 2.064, 2.060, 2.056, 2.052, 2.048, 2.045, 2.042};
-  if (degrees == 0) return INFINITY;
-  return kTable[std::min(degrees, kTable.size()) - 1];
-}
-
-std::optional<Interval95> interval95(const std::vector<double>& values) {
-  if (values.empty()) return std::nullopt;
-  Interval95 out;
-  out.n = values.size();
-  const auto n = static_cast<double>(out.n);
-  for (const double value : values) out.mean += value / n;
-  if (out.n < 2) return out;
-  double squares = 0;
-  for (const double value : values) squares += (value - out.mean) * (value - out.mean);
-  out.half_width = student_t975(out.n - 1) * std::sqrt(squares / (n - 1)) / std::sqrt(n);
-  return out;
-}
-
-std::string sentence_of(const Comparison& comparison, const VariantFigures& variant) {
-  const VariantFigures* reference = reference_of(comparison);
-  std::string out = variant.name + ": ";
-  if (variant.repeats.empty()) return out + "none of its runs produced records.";
-  out += outcome_words(comparison, variant) + "; " + stall_words(variant);
-  if (reference != nullptr && reference != &variant && !reference->repeats.empty())
-    out += ", " + against(variant, *reference);
-  return out + latency_words(variant) + ".";
-}
-
-judge::VerdictKind comparison_verdict(const Comparison& comparison) {
-  judge::VerdictKind out = comparison.variants.empty() || !comparison.is_complete
-                               ? judge::VerdictKind::Inconclusive
-                               : judge::VerdictKind::Pass;
-  for (const VariantFigures& variant : comparison.variants)
-    if (judge::is_worse(worst_verdict(variant), out)) out = worst_verdict(variant);
-  return out;
-}
 
 std::string comparison_json(const Comparison& comparison) {
   Json out{{"format", "roulette-compare"},
@@ -456,8 +255,13 @@ std::string comparison_json(const Comparison& comparison) {
            {"seed", comparison.seed},
            {"schedule_hash", comparison.schedule_hash},
            {"verdict", judge::verdict_name(comparison_verdict(comparison))},
-           {"reference", comparison.reference},
+           {"complete", comparison.is_complete},
+           {"conclusion", conclusion_of(comparison)},
+           {"reference", comparison.variants.empty() ? "" : comparison.variants.front().name},
+           {"sustained_per_s", json_of(sustained_rate(comparison))},
            {"late_ms", comparison.late_ms},
+           {"operations", comparison.operations},
+           {"completion", comparison.completion},
            {"machine", Json::parse(comparison.machine_json, nullptr, false)}};
   if (out["machine"].is_discarded()) out["machine"] = nullptr;
   out["schemes"] = Json::array();
@@ -467,6 +271,33 @@ std::string comparison_json(const Comparison& comparison) {
   for (const UnrunVariant& one : comparison.not_run)
     out["not_run"].push_back({{"name", one.name}, {"why", one.why}});
   return json_document(out);
+}
+
+Result<Comparison> read_comparison(std::string_view text) {
+  const Json read = parse_shallow<Json>(text);
+  const auto text_of = [](const Json& of, const char* key) {
+    return of.at(key).get<std::string>();
+  };
+  Comparison out;
+  try {
+    if (text_of(read, "format") == "roulette-compare" && read.at("version").get<double>() > 1)
+      return Error{ErrorKind::Preflight, "it is of a later release: use a later roulette"};
+    out = {text_of(read, "title"), text_of(read, "experiment"),
+           read.at("seed").get<std::uint64_t>(), text_of(read, "schedule_hash"),
+           read.at("late_ms").get<std::uint32_t>(), text_of(read, "operations"),
+           text_of(read, "completion"), read.at("machine").dump(), {}, {},
+           read.at("complete").get<bool>()};
+    for (const Json& one : read.at("schemes"))
+      out.variants.push_back({text_of(one, "name"), text_of(one, "scheme"), text_of(one, "shape"),
+                              one.at("notes").get<std::vector<std::string>>(),
+                              folders_of(one.at("repeats")), text_of(one, "caveat"),
+                              folders_of(one.at("rate_steps"))});
+    for (const Json& one : read.at("not_run"))
+      out.not_run.push_back({text_of(one, "name"), text_of(one, "why")});
+  } catch (const Json::exception&) {
+    return Error{ErrorKind::Corrupt, "it is damaged, or from before version 0.4.0"};
+  }
+  return out;
 }
 
 std::string comparison_csv(const Comparison& comparison) {
@@ -479,62 +310,10 @@ std::string comparison_csv(const Comparison& comparison) {
       out += csv_field(variant.name) + "," + csv_field(variant.scheme) + "," +
              std::to_string(i + 1) + "," + judge::verdict_name(run.verdict) + "," +
              csv_field(run.folder);
-      for (const Column& c : kColumns) out += "," + csv_number(c.of(run));
+      for (const Column& c : kColumns) out += "," + csv_number(c.of({&run, 1}));
       out += "\n";
     }
   }
-  return out;
-}
-
-// The blows' table in pieces that fit, each with as many variants as have room.
-static std::string blow_tables(const TableRows& rows) {
-  std::string out;
-  for (std::size_t begin = 1; begin < rows.front().size();) {
-    std::string piece;
-    std::size_t end = begin;
-    while (end < rows.front().size()) {
-      TableRows some;
-      for (const auto& row : rows) {
-        some.push_back({row.front()});
-        some.back().insert(some.back().end(), row.begin() + static_cast<std::ptrdiff_t>(begin),
-                           row.begin() + static_cast<std::ptrdiff_t>(end) + 1);
-      }
-      std::string wider = aligned(some);
-      if (end > begin && wider.find('\n') > kTableColumns) break;
-      piece = std::move(wider);
-      ++end;
-    }
-    out += piece;
-    begin = end;
-  }
-  return out;
-}
-
-std::string comparison_table(const Comparison& comparison) {
-  std::string out;
-  const VariantFigures* reference = reference_of(comparison);
-  if (reference != nullptr)
-    out += wrapped("baseline: " + reference->name + " (" + reference->shape +
-                   "); the others are compared with it, in " +
-                   (reference->repeats.size() == 1
-                        ? "one run each"
-                        : std::to_string(reference->repeats.size()) + " runs each"));
-  for (const VariantFigures& variant : comparison.variants) {
-    if (!variant.caveat.empty()) out += wrapped(variant.name + ": " + variant.caveat);
-  }
-  TableRows rows{{"name", "verdict", "completed", "failed", "late", "outage ms", "median ms",
-                  "p99 ms"}};
-  for (const VariantFigures& variant : comparison.variants) rows.push_back(row_of(variant));
-  out += "\n" + aligned(rows) + "(ms: without faults/under faults)\n";
-  for (const UnrunVariant& one : comparison.not_run)
-    out += wrapped("not run: " + one.name + ": " + one.why);
-  const TableRows blows = blow_rows(comparison);
-  if (blows.size() > 2)
-    out += "\nlongest outage after each fault, ms (>: not over when the run ended)\n" +
-           blow_tables(blows);
-  out += "\n";
-  for (const VariantFigures& variant : comparison.variants)
-    out += wrapped(sentence_of(comparison, variant));
   return out;
 }
 

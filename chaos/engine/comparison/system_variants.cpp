@@ -26,6 +26,23 @@ Result<json> document_of(const experiment::Experiment& file) {
   return document;
 }
 
+std::string variant_name(const experiment::Experiment& file) {
+  return std::filesystem::path(file.path).stem().string();
+}
+
+Variant variant_of(const experiment::Experiment& file) {
+  const experiment::SystemPlan& system = *file.system;
+  Variant out{variant_name(file),
+              system.workload->scheme_name(),
+              counted(system.parts.size(), "part"),
+              file,
+              {}};
+  if (const experiment::QuorumPlan* quorum = system.workload->quorum_plan())
+    out.shape =
+        std::to_string(quorum->threshold) + " of " + counted(quorum->parts.size(), "member");
+  return out;
+}
+
 class SystemDeriver {
  public:
   SystemDeriver(const experiment::Experiment& reference, const json& document)
@@ -34,8 +51,7 @@ class SystemDeriver {
   [[nodiscard]] Result<Variant> derive(const experiment::Experiment& file) const {
     Result<json> document = document_of(file);
     if (!document) return document.error();
-    Variant out;
-    out.name = std::filesystem::path(file.path).stem().string();
+    Variant out = variant_of(file);
     json& extension = document->at(json::json_pointer(kExtension));
     extension["seed"] = reference_.seed;
     extension["workload"] = shared_.at("workload");
@@ -53,19 +69,10 @@ class SystemDeriver {
                                          " (line numbers are of the combined file)");
     out.experiment = std::move(parsed).value();
     out.experiment.stack = file.stack;
-    describe(*file.system, out);
     return out;
   }
 
  private:
-  static void describe(const experiment::SystemPlan& system, Variant& out) {
-    out.scheme = system.workload->scheme_name();
-    out.shape = counted(system.parts.size(), "part");
-    if (const experiment::QuorumPlan* quorum = system.workload->quorum_plan())
-      out.shape =
-          std::to_string(quorum->threshold) + " of " + counted(quorum->parts.size(), "member");
-  }
-
   [[nodiscard]] std::string counterpart(const std::string& part,
                                         const experiment::Experiment& file) const {
     const std::vector<std::string> own = experiment::member_limit(reference_).members;
@@ -120,48 +127,58 @@ std::string comparable_services() {
   });
 }
 
+}  // namespace
+
 Status check_comparable(const std::vector<experiment::Experiment>& files) {
   if (files.size() > kMaxComparedFiles)
     return Error{ErrorKind::Usage,
                  "at most " + std::to_string(kMaxComparedFiles) + " files can be compared"};
+  const experiment::Experiment* first = nullptr;
   for (const experiment::Experiment& file : files) {
-    if (!file.system)
-      return Error{ErrorKind::Usage,
-                   file.path +
-                       " tests the built-in cluster, whose variants are compared within "
-                       "one file: name only that file, or only files with `system:`"};
-    if (file.system->workload->key != files.front().system->workload->key)
-      return Error{ErrorKind::Usage, file.path + " and " + files.front().path +
+    if (std::ranges::count(files, variant_name(file), variant_name) > 1)
+      return Error{ErrorKind::Usage, "two files are named '" + variant_name(file) +
+                                         "', so their results could not be distinguished: "
+                                         "rename one"};
+    if (!file.system) continue;
+    if (first == nullptr) first = &file;
+    if (file.system->workload->key != first->system->workload->key)
+      return Error{ErrorKind::Usage, file.path + " and " + first->path +
                                          " have different workloads: compare " +
                                          comparable_services()};
   }
   return {};
 }
 
-}  // namespace
+ComparePlan plan_system(const experiment::Experiment& file) {
+  return {.experiment = file,
+          .schedule_hash = experiment::draw_schedule(file).hash,
+          .variants = {variant_of(file)}};
+}
 
 Result<ComparePlan> plan_system_compare(const std::vector<experiment::Experiment>& files) {
+  for (const experiment::Experiment& file : files) {
+    if (!file.system)
+      return Error{ErrorKind::Usage,
+                   file.path +
+                       " tests the built-in cluster, whose variants are compared within "
+                       "one file: name only that file, or add --benchmark"};
+  }
   if (const Status comparable = check_comparable(files); !comparable) return comparable.error();
   const Result<json> document = document_of(files.front());
   if (!document) return document.error();
   const SystemDeriver deriver(files.front(), *document);
-  ComparePlan plan;
-  plan.experiment = files.front();
-  plan.schedule_hash = experiment::draw_schedule(plan.experiment).hash;
+  ComparePlan plan = plan_system(files.front());
+  plan.variants.clear();
   for (const experiment::Experiment& file : files) {
     Result<Variant> variant = deriver.derive(file);
     if (!variant) return variant.error();
-    if (std::ranges::count(plan.variants, variant->name, &Variant::name) > 0)
-      return Error{ErrorKind::Usage, "two files are named '" + variant->name +
-                                         "', so their results could not be distinguished: "
-                                         "rename one"};
     if (variant->experiment.faults.empty())
       return Error{ErrorKind::Usage, files.front().path +
                                          " has no fault except probes, and the first file's "
-                                         "faults are used for all: add one, or change the order"};
+                                         "faults are used for all: add --benchmark, add a fault, "
+                                         "or change the order"};
     plan.variants.push_back(std::move(variant).value());
   }
-  plan.reference = plan.variants.front().name;
   return plan;
 }
 

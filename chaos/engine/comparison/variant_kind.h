@@ -9,6 +9,7 @@
 #include "chaos/engine/comparison/compare.h"
 #include "chaos/engine/comparison/comparison.h"
 #include "chaos/engine/subject_flags.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
 
@@ -24,8 +25,12 @@ struct VariantKind {
   // --schemes; empty for all.
   Result<ComparePlan> (*plan)(const experiment::Experiment& file, const std::string& text,
                               const std::vector<std::string>& chosen) = nullptr;
-  // One for each variant. An error: none of them can run.
-  Result<std::vector<VariantSetup>> (*find_setups)(const ComparePlan&, const FlagValues&) = nullptr;
+  // An error: no variant of that file can run.
+  Result<VariantSetup> (*find_setup)(const experiment::Experiment& file,
+                                     const experiment::Experiment& variant,
+                                     const FlagValues&) = nullptr;
+  // Changes the keys of a file that do not suit the benchmark, and returns the target of its kills.
+  json (*fit_benchmark)(json& extension) = nullptr;
   // In place of the figures from the verdict's details.
   void (*measure)(const judge::RunRecords&, std::uint32_t late_ms, RunFigures& out) = nullptr;
 };

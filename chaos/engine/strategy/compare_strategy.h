@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/engine/comparison/benchmark.h"
 #include "chaos/engine/strategy/one_run.h"
 
 namespace roulette::chaos::engine {
@@ -12,6 +13,8 @@ struct CompareOptions : RunOptions {
   std::vector<std::string> schemes;  // or variants of the file; empty: all
   std::string out_dir;               // empty: a new folder in runs_dir
   bool csv = false;
+  bool benchmark = false;  // see benchmark.h
+  std::uint32_t restart_ms = kDefaultRestartMs;
 };
 [[nodiscard]] Result<int> compare_command(const CompareOptions& options);
 

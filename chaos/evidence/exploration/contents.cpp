@@ -6,15 +6,10 @@
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/explore/trial_file.h"
 #include "chaos/view/exploration/views.h"
-#include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
 
 static_assert(explore::kMostRuns <= 99'999, "the names of the runs' bundles must stay sorted");
-
-std::string run_bundle_name(std::size_t index) {
-  return kRunBundlesFolder + formatted("%05zu.tar", index + 1);
-}
 
 bool has_verdict(const explore::RunEntry& run) {
   return run.verdict != "error";

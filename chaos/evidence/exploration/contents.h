@@ -17,8 +17,6 @@ inline constexpr char kExploredFile[] = "experiment.yaml";
 // Of all files together that are not the bundle of a run.
 inline constexpr std::uint64_t kMostOuterBytes = std::uint64_t{256} << 20;
 
-// `index` into Exploration::runs.
-[[nodiscard]] std::string run_bundle_name(std::size_t index);
 [[nodiscard]] bool has_verdict(const explore::RunEntry& run);
 
 // By name: junit.xml, report.html and the reproduction files.

@@ -5,7 +5,6 @@
 #include "chaos/evidence/bundle_writer.h"
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
-#include "chaos/evidence/seal.h"
 #include "chaos/judge/run_journal.h"
 
 namespace roulette::chaos::evidence {
@@ -50,22 +49,6 @@ Result<RunFiles> outer_files(const fs::path& folder, const explore::Exploration&
   return files;
 }
 
-// The bundles of the runs wait in `scratch`, because the seal needs their hashes.
-Status add_runs(RunFiles& files, const fs::path& folder, const explore::Exploration& exploration,
-                const OperatorKey& key, const fs::path& scratch) {
-  for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
-    if (!has_verdict(exploration.runs[i])) continue;
-    const Result<SealedRun> run = seal_run((folder / exploration.runs[i].folder).string(), key, {});
-    if (!run) return run.error();
-    auto stored = stored_file(scratch / std::to_string(i), [&](const files::Sink& out) {
-      return stream_archive(run->files, false, out);
-    });
-    if (!stored) return stored.error();
-    files.add_large(run_bundle_name(i), std::move(*stored));
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<ExplorationVerification> make_exploration_bundle(const fs::path& folder,
@@ -78,14 +61,13 @@ Result<ExplorationVerification> make_exploration_bundle(const fs::path& folder,
     return complete.error();
   Result<RunFiles> files = outer_files(folder, *exploration);
   if (!files) return files.error();
-  auto scratch = files::make_temporary_folder("roulette-bundle");
-  if (!scratch) return scratch.error();
+  std::map<std::size_t, fs::path> runs;
+  for (std::size_t i = 0; i < exploration->runs.size(); ++i) {
+    if (has_verdict(exploration->runs[i])) runs[i] = folder / exploration->runs[i].folder;
+  }
   ExplorationVerification out;
-  const auto verify_draft = [&](const fs::path& draft) -> Status {
-    scratch->reset();
-    const auto unpacked = UnpackedRecords::of_file(draft);
-    const Requirements required{.audit_log = packing.audit_log};
-    auto found = unpacked ? verify_exploration_bundle(*unpacked, required) : unpacked.error();
+  const auto verify_draft = [&](const UnpackedRecords& draft) -> Status {
+    auto found = verify_exploration_bundle(draft, {.audit_log = packing.audit_log});
     if (!found) return found.error();
     out = std::move(*found);
     if (!out.bundle.consistent()) return refusal(folder, out.bundle.findings.front());
@@ -93,9 +75,8 @@ Result<ExplorationVerification> make_exploration_bundle(const fs::path& folder,
     return refusal(folder, "in the audit log, " + out.caveats.left_out.front() +
                                ". Restore its folder, or explore again with --fresh");
   };
-  Status done = add_runs(*files, folder, *exploration, key, (*scratch)->path());
-  if (done) done = add_seal(*files, cell_results(*exploration), key, packing);
-  if (done) done = save_archive(*files, file, packing.compress, verify_draft);
+  const Status done = save_with_runs(std::move(files).value(), runs, cell_results(*exploration),
+                                     file, key, packing, verify_draft);
   if (!done) return done.error();
   return out;
 }

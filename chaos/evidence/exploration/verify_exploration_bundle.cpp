@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "chaos/base/text/shallow_json.h"
+#include "chaos/evidence/bundle_writer.h"
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"

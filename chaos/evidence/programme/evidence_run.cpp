@@ -11,6 +11,7 @@
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/bundle_files.h"
+#include "chaos/evidence/bundle_writer.h"
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/govern/audit_log.h"
