@@ -60,7 +60,7 @@ def main(port, pause_s=0, *members):
 
     def sign(request):
         nonlocal free_at
-        if time.monotonic() < free_at:
+        if float(pause_s) and time.monotonic() < free_at:
             raise Failure(429, "too many requests")
         free_at = time.monotonic() + float(pause_s)
         nonce, digest = int(os.urandom(31).hex(), 16), bytes.fromhex(request["digest"])

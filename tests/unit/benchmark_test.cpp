@@ -126,6 +126,17 @@ TEST_CASE("a system that sheds load or asks for a lower rate is overloaded") {
   CHECK_FALSE(overload_of(run).empty());
 }
 
+TEST_CASE("requests that the first fault has cost are no overload, but earlier losses are") {
+  RunFigures run;
+  for (std::int64_t i = 0; i < 26; ++i) run.latencies.undisturbed.push_back({i * 100'000, 400});
+  for (std::int64_t i = 26; i < 30; ++i)
+    run.latencies.disturbed.push_back({i * 100'000, 9e3, true});
+  run.outages = {{"m1", 3'000'000}};
+  CHECK(overload_of(run).empty());
+  run.outages = {{"m1", 5'000'000}};
+  CHECK(overload_of(run) == "4 of 30 requests without a fault never succeeded");
+}
+
 TEST_CASE("a shorter mean with one longer outage is not called better") {
   RunFigures group = killed_run({40});
   group.outages[3].ms = 4000;

@@ -8,7 +8,7 @@
 
 #include "chaos/experiment/prng.h"
 
-namespace roulette::chaos::inline base::stats {
+namespace roulette::chaos::stats {
 namespace {
 
 Batches independent_ranks(std::size_t count) {
@@ -90,4 +90,4 @@ TEST_CASE("the tests of a difference give the p-values of their formulas") {
 }
 
 }  // namespace
-}  // namespace roulette::chaos::inline base::stats
+}  // namespace roulette::chaos::stats

@@ -97,6 +97,8 @@ Result<std::string> benchmark_text(const experiment::Experiment& file, const Ben
   json document;
   if (const auto read = experiment::parse_yaml(file.text, file.path, document); !read)
     return read.error();
+  document["title"] = "Benchmark of " + std::filesystem::path(file.path).filename().string();
+  document["description"] = "The benchmark has replaced the load and the faults of that file.";
   json& extension = document.at("extensions").at(0);
   for (const char* key : {"explore", "faults", "sequence", "observe"}) extension.erase(key);
   extension["seed"] = load.seed;

@@ -22,7 +22,8 @@ struct BlowStall {
   bool to_the_end = false;  // no operation succeeded afterwards
 };
 
-// The longest outage that began between one proven fault and the next.
+// The longest outage that a proven fault met or that began before the next fault, counted from
+// this fault on.
 struct FaultOutage {
   std::string victims;
   std::int64_t at_us = 0;

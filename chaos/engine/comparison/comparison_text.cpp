@@ -29,9 +29,11 @@ std::string duration_words(double ms, bool is_lower_bound) {
   return (is_lower_bound ? "more than " : "") + ms_text(ms) + " ms";
 }
 
+// Versions of one system differ at the end of their names.
 std::string short_name(const std::string& name) {
-  return visible_line(name.size() > kMostNameColumns ? name.substr(0, kMostNameColumns - 2) + ".."
-                                                     : name);
+  constexpr std::size_t kEachEnd = kMostNameColumns / 2 - 1;
+  if (name.size() <= kMostNameColumns) return visible_line(name);
+  return visible_line(name.substr(0, kEachEnd) + ".." + name.substr(name.size() - kEachEnd));
 }
 
 std::string estimate_text(const std::optional<stats::Estimate>& one) {

@@ -68,6 +68,17 @@ bool has_growing_backlog(const Samples& samples, bool has_faults) {
   return std::ranges::min(all.last(fifth)) > std::max(limit, kLeastGrowth * middle);
 }
 
+// Those that had ended before the fault, or should have.
+Samples untouched_by(const FaultOutage& fault, const RunFigures& run) {
+  const double due_ms = 2 * stats::median(answered_ms(run.latencies.undisturbed));
+  Samples out = samples_of(run);
+  std::erase_if(out, [&](const judge::Sample& one) {
+    return (one.unanswered ? due_ms : one.value) * 1000 >=
+           static_cast<double>(fault.at_us - one.at_us);
+  });
+  return out;
+}
+
 std::string why_not_ranked(const VariantFigures& variant, const OutageFigures& outages) {
   if (variant.repeats.empty()) return variant.name + " was not measured";
   for (const RunFigures& run : variant.repeats) {
@@ -167,10 +178,7 @@ Samples samples_of(const RunFigures& run) {
 std::string overload_of(const RunFigures& run) {
   if (run.load_lowered) return "it asked for a lower rate";
   const Samples all = samples_of(run);
-  const std::int64_t first_fault_us =
-      run.outages.empty() ? judge::kForever : run.outages.front().at_us;
-  const Samples calm(all.begin(),
-                     std::ranges::lower_bound(all, first_fault_us, {}, &judge::Sample::at_us));
+  const Samples calm = run.outages.empty() ? all : untouched_by(run.outages.front(), run);
   const auto lost =
       static_cast<std::size_t>(std::ranges::count_if(calm, &judge::Sample::unanswered));
   if (lost >= kFewestLost &&

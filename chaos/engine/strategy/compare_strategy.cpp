@@ -45,6 +45,8 @@ class Compare final : public Strategy {
 
   Status prepare() {
     if (Status listed = list_variants(); !listed) return listed;
+    if (options_.benchmark)
+      out_.title = "Benchmark of " + joined(out_.variants, ", ", &VariantFigures::name);
     const Result<std::string> runs = runs_folder(options_.runs_dir);
     if (!runs) return runs.error();
     const auto folder = make_series_folder(*runs, options_.out_dir, "compare-" + stem());
