@@ -70,8 +70,9 @@ bool has_growing_backlog(const Samples& samples, bool has_faults) {
 
 // Those that had ended before the fault, or should have.
 Samples untouched_by(const FaultOutage& fault, const RunFigures& run) {
-  const double due_ms = 2 * stats::median(answered_ms(run.latencies.undisturbed));
   Samples out = samples_of(run);
+  std::erase_if(out, [&](const judge::Sample& one) { return one.at_us >= fault.at_us; });
+  const double due_ms = 2 * stats::median(answered_ms(out));
   std::erase_if(out, [&](const judge::Sample& one) {
     return (one.unanswered ? due_ms : one.value) * 1000 >=
            static_cast<double>(fault.at_us - one.at_us);
