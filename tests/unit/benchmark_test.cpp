@@ -119,11 +119,12 @@ TEST_CASE("a system that sheds load or asks for a lower rate is overloaded") {
     std::vector<judge::Sample>& samples = run.latencies.disturbed;
     for (std::size_t i = 0; i < samples.size(); ++i)
       samples[i].value += i % 4 == 0 ? 0 : 10 * static_cast<double>(i);
+    CHECK(overload_of(run) == "its backlog grew without a fault");
   }
   SECTION("it answers 429") {
     run.load_lowered = true;
+    CHECK(overload_of(run) == "it asked for a lower rate");
   }
-  CHECK_FALSE(overload_of(run).empty());
 }
 
 TEST_CASE("requests that the first fault has cost are no overload, but earlier losses are") {
@@ -145,24 +146,23 @@ TEST_CASE("a shorter mean with one longer outage is not called better") {
 
 TEST_CASE("variants are not ranked by chance, by few faults, or by an overload or a stall") {
   RunFigures hsm = killed_run({1200});
-  std::string expected;
+  const auto conclusion = [&hsm] { return conclusion_of(group_and_hsm(killed_run({40}), hsm)); };
   SECTION("the same outages") {
     hsm = killed_run({41, 38});
-    expected = "Neither";
+    CHECK_THAT(conclusion(), Catch::Contains("Neither"));
   }
   SECTION("two faults") {
     hsm = killed_run({1200}, 2);
-    expected = "hsm had fewer than 3 separate faults";
+    CHECK_THAT(conclusion(), Catch::Contains("hsm had fewer than 3 separate faults"));
   }
   SECTION("a backlog") {
     hsm.latencies = queue_run(10, 110, 180).latencies;
-    expected = "hsm was overloaded";
+    CHECK_THAT(conclusion(), Catch::Contains("hsm was overloaded"));
   }
   SECTION("a stalling machine") {
     hsm.stalled_share = 0.3;
-    expected = "the machine stalled for 30 % of a run of hsm";
+    CHECK_THAT(conclusion(), Catch::Contains("the machine stalled for 30 % of a run of hsm"));
   }
-  CHECK_THAT(conclusion_of(group_and_hsm(killed_run({40}), hsm)), Catch::Contains(expected));
 }
 
 TEST_CASE("an outage without an end can make a variant worse, but never better") {
