@@ -84,7 +84,6 @@ TEST_CASE("every scheme of the build is a variant, the file's own first, each in
   const ComparePlan plan = compare_plan_of(kFile);
   CHECK(plan.variants.size() == crypto::all_schemes().size());
   CHECK(plan.variants.front().name == "frost");
-  CHECK(plan.variants.front().name == "frost");
   CHECK(chaos::cluster::cluster_plan(named(plan, "frost-tr").experiment).signers == 5);
   CHECK(chaos::cluster::cluster_plan(named(plan, "frost-tr").experiment).threshold == 3);
   CHECK(chaos::cluster::cluster_plan(named(plan, "musig2").experiment).signers == 5);

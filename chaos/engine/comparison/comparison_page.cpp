@@ -76,8 +76,9 @@ std::string outage_html(const Comparison& comparison) {
   if (tables.empty()) return "";
   const std::string meaning =
       "An outage is the time from a request until the " + comparison.completion +
-      " of that request or a later one, so it is never shorter than the usual latency. “Restart” "
-      "is the part of it in which the victim was not yet allowed to run, and nothing succeeded.";
+      " of that request or a later one, so it is never shorter than the usual latency. “Restart, "
+      "up to” "
+      "is the most of the mean outage that the configured wait for a restart can explain.";
   return tables + html::tag("p", html::escaped(meaning), html::styled("caption"));
 }
 

@@ -123,8 +123,9 @@ std::string ranking_words(const Comparison& comparison, const VariantFigures& va
            duration_words(of.max, of.to_the_end) + " at worst";
   };
   if (ranking.rank == Rank::NotSignificant)
-    return "Neither of " + both + " is shown to be better: a fault stopped " + first.name +
-           " for " + figures(one) + ", and " + second.name + " for " + figures(other);
+    return "Neither " + variant.name + " nor " + reference.name +
+           " is shown to be better: a fault stopped " + first.name + " for " + figures(one) +
+           ", and " + second.name + " for " + figures(other);
   return second.name + " is worse than " + first.name +
          (ranking.only_at_worst ? " in its longest outages" : "") + ": a fault stopped it for " +
          figures(other) + ", against " + figures(one);

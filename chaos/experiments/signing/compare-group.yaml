@@ -1,6 +1,6 @@
 # The correct toy group, as the second configuration. It gets the faults of the first file:
 #   roulette compare compare-softhsm.yaml compare-group.yaml
-# One kill ranks nothing: add --benchmark for that, which takes ten minutes.
+# One kill ranks nothing: add --benchmark for that.
 title: A 2-of-3 signer group
 description: >-
   One member is killed. The other two continue to sign while it is down.

@@ -1,6 +1,6 @@
 # A single signer on SoftHSM (Debian package softhsm2), as the baseline for a threshold group:
 #   roulette compare compare-softhsm.yaml compare-group.yaml
-# One kill ranks nothing: add --benchmark for that, which takes ten minutes.
+# One kill ranks nothing: add --benchmark for that.
 title: A single signer with a PKCS#11 token
 description: >-
   The only signer is killed and restarted after two seconds. Nothing is signed meanwhile.
